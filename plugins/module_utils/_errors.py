@@ -62,6 +62,12 @@ class UnreachableError(ClusterError):
             self.hopeless = hopeless
 
 
+class PortForwardError(UnreachableError):
+    """A port-forward cannot be opened, and the reason lies before the pod: credentials, API server or proxy."""
+
+    phase = "port-forward"
+
+
 class FailedWithResult(ClusterError):
     """It failed, and ``result`` is what the module returns all the same, with these warnings."""
 

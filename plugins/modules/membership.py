@@ -459,7 +459,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._module import Co
 from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.events_file import EventsFile
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.failing import failing_on
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.loop import keep_whole
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.pace import pace_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
@@ -479,6 +478,9 @@ def _run(request: Request) -> Returned:
     events = EventsFile(topology.name, params["events_file"], request.masked)
     if request.check_mode or not pace.duration:
         return converge(topology, request.check_mode, params["max_rounds"], params["full"], memory, events.append)
+    # A single run is over in the time that it takes to load.
+    from ansible_collections.selfheal.cluster.plugins.module_utils._run.loop import keep_whole
+
     try:
         kept = keep_whole(topology, params["max_rounds"], params["full"], pace, events.append, memory)
     except RoundError as error:

@@ -32,6 +32,8 @@ def expect(variables: Mapping[str, Any]) -> None:
 
 def load() -> None:
     """Load all that is expected. What cannot be loaded is for the task to tell."""
+    if not _strategies:
+        return
     # An inventory that no task works on needs none of these.
     from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
     from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies

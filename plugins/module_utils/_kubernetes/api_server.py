@@ -23,7 +23,7 @@ from urllib.parse import urlsplit
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
     ClusterError,
     MissingLibraryError,
-    UnreachableError,
+    PortForwardError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
     Address,
@@ -56,12 +56,6 @@ _MAX_MESSAGE = 1 << 20
 _silent_logger = logging.getLogger(f"{__name__}.websocket")
 _silent_logger.propagate = False
 _silent_logger.setLevel(logging.CRITICAL + 1)
-
-
-class PortForwardError(UnreachableError):
-    """A port-forward cannot be opened, and the reason lies before the pod: credentials, API server or proxy."""
-
-    phase = "port-forward"
 
 
 def require_library() -> None:

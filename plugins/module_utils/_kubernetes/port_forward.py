@@ -15,11 +15,11 @@ import contextlib
 import socket
 from typing import TYPE_CHECKING, Callable, Optional
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import (
     CLOSING,
     ApiServer,
-    PortForwardError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
 

@@ -36,9 +36,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import DEFINITIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import HANDSHAKE, PORT, BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import PortForwardError, UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, addresses_of, dial
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node, Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
 

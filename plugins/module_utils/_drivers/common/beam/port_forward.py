@@ -15,6 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
     DiscoveryError,
     OptionError,
+    PortForwardError,
     UnreachableError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address
@@ -22,7 +23,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import (
     NOT_READY,
     ApiServer,
-    PortForwardError,
     require_library,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import (

@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.phases import phases_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.undesired import NOT_ASKED
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.driver import ExecDriver
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import PortForwardError
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
     ADDRESSES,
     CONNECT,
