@@ -24,11 +24,11 @@ from ansible import constants as C
 from ansible.errors import AnsibleValueOmittedError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.datatag import native_type_name
-from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import remove_files
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, execute, hints_for
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.interruption import SIGNALS
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._bundling import Bundling
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._client_files import remove_files
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._interruption import is_over, run_under_way
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import secrets_in
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._parent import ending_with_parent, module_ending_alone
@@ -39,11 +39,10 @@ _READABLE = 6
 """The characters from which on a secret is hardly ever a part of other words."""
 
 
-class InProcess(ActionBase):
+class InProcess(Bundling):
     """``command`` is the command of ``module``."""
 
     _supports_async = True
-    module: str
     command: Command
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:

@@ -11,7 +11,6 @@ gets one context without them and does the rest: sign-in providers, and files fo
 from __future__ import annotations
 
 import re
-import sys
 import threading
 from typing import Any, Mapping, NamedTuple, Optional
 
@@ -67,16 +66,6 @@ def load_kubeconfig(source: KubeconfigSource, context: Optional[str], configurat
             " in its place"
         )
     return Loaded(chosen.namespace, headers)
-
-
-def remove_files() -> None:
-    """Remove the files with certificates and keys that the client has written. No connection may be in use.
-
-    The client removes them with an atexit handler, which does not run in Ansible's workers.
-    """
-    client: Any = sys.modules.get("kubernetes.config.kube_config")
-    if client:
-        client._cleanup_temp_files()
 
 
 def _proxy(cluster: Mapping[str, Any]) -> str:

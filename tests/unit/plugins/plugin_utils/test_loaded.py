@@ -57,6 +57,22 @@ def test_a_static_topology_loads_what_it_needs_and_nothing_else() -> None:
     assert "asyncio" not in discovered.split()
 
 
+def test_a_single_run_loads_nothing_of_kubernetes_or_of_loops() -> None:
+    (loaded,) = _run(f"""
+import sys
+import {_OURS}action.membership
+from {_OURS}module_utils._drivers.registry import NAMES, class_of
+
+for name in NAMES:
+    class_of(name)
+print(*sys.modules)
+""")
+    assert "module_utils._drivers.erlang.driver" in _ours(loaded)
+    assert not [
+        name for name in _ours(loaded) if name.startswith(("module_utils._kubernetes", "module_utils._run.loop"))
+    ]
+
+
 _AHEAD = """
 import sys
 from pathlib import Path
