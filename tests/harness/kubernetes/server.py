@@ -90,6 +90,7 @@ class KubeServer:
         self._client_ca = client_ca
         self.watches: Watches
         self._snapshots: list[tuple[int, list[Mapping[str, Any]]]] = []
+        self._emulating = 0
         self._started = threading.Event()
         self._error: BaseException | None = None
         self._thread = threading.Thread(target=self._main, name="kube-api")
@@ -193,9 +194,14 @@ class KubeServer:
         return await self._emulated(raw)
 
     async def _emulated(self, raw: web.BaseRequest) -> web.StreamResponse:
+        self._emulating += 1
         try:
             return await self._emulator(raw)
         finally:
+            self._emulating -= 1
+            if not self._emulating:
+                # kmock 0.8 goes through all earlier requests for each one: 50 ms after a hundred.
+                self._emulator._requests.clear()
             self.watches.wake()
 
     async def _port_forward(self, raw: web.BaseRequest, namespace: str, pod: str) -> web.StreamResponse:
