@@ -130,8 +130,10 @@ from ansible.template import trust_as_template
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import Source
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import expect
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._garbage import collector_paused
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import (
     TAKEN_NAMES,
+    check_filters,
     check_keys,
     check_name,
     check_one_file,
@@ -139,6 +141,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file i
     host_name,
     host_vars,
     problem_vars,
+    without_copies,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_problems import InventoryProblems
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_text import content_of
@@ -169,18 +172,20 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path)
+        self.loader = without_copies(loader)
         self._problems = InventoryProblems(path)
         try:
-            self._check_file(path)
             self._read(path, cache)
         except (PluginError, AnsibleError) as error:
             self._problems.add(self._problems.text(error))
         self._problems.tell()
 
     def _read(self, path: str, cache: bool) -> None:
-        self._read_config_data(path)
-        _check_filters(self.get_option("filters"))
-        topologies = self._add_topologies(path)
+        with collector_paused():
+            self._check_file(path)
+            self._read_config_data(path)
+            check_filters(self.get_option("filters"))
+            topologies = self._add_topologies(path)
         if self.get_option("discover"):
             found = self._fetch(topologies, path, cache)
             for topology in topologies:  # in the order of the file, whichever of them were in the cache
@@ -391,9 +396,3 @@ def _groups_of(host: Host) -> set[str]:
 
 def _group_of(topology: str) -> str:
     return str(to_safe_group_name(f"cluster_{topology}"))
-
-
-def _check_filters(filters: list[dict[str, Any]]) -> None:
-    for entry in filters:
-        if len(entry) != 1 or not set(entry) <= {"include", "exclude"}:
-            raise PluginError(f"filters: {entry!r} is not a dictionary with one key, 'include' or 'exclude'", "filters")

@@ -8,6 +8,8 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
+from copy import copy
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.datatag import native_type_name
@@ -74,6 +76,17 @@ _LOCAL: dict[str, Any] = {
 _SHOWS_THE_PROBLEM = "{{ undef(hint=topology_problem) }}"
 TAKEN_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1")
 """Names that have another meaning for Ansible than a topology's host."""
+
+
+def without_copies(loader: Any) -> Any:
+    """A loader like Ansible's that returns what it has parsed, and no deep copy, which takes longer than the parsing.
+
+    The copy protects the loader's cache, and an inventory file is read without that. Ansible calls this ``unsafe``; it
+    has nothing to do with templates.
+    """
+    own = copy(loader)
+    own.load_from_file = partial(loader.load_from_file, unsafe=True)
+    return own
 
 
 def check_name(name: Any) -> None:
@@ -204,6 +217,15 @@ def check_top_level(given: Mapping[str, Any], known: Collection[str]) -> None:
         raise PluginError("topologies: is required, a dictionary from name to options", "topologies")
     if not topologies:
         raise PluginError("topologies: is empty, name at least one", "topologies")
+
+
+def check_filters(filters: list[dict[str, Any]]) -> None:
+    """
+    :raises PluginError: an entry of the option ``filters`` neither includes nor excludes.
+    """
+    for entry in filters:
+        if len(entry) != 1 or not set(entry) <= {"include", "exclude"}:
+            raise PluginError(f"filters: {entry!r} is not a dictionary with one key, 'include' or 'exclude'", "filters")
 
 
 def host_vars(

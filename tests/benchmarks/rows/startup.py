@@ -16,6 +16,8 @@ from tests.harness.erlang.beam import beams, join
 
 _SAME = "the same hosts in static YAML"
 _PLAIN = "as many hosts without a variable"
+_BY_NAME = "selfheal.cluster.nodes alone"
+"""Else Ansible's plugin ``auto`` parses the whole file first, to find the name of ours."""
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -46,4 +48,8 @@ def findings(quick: bool) -> Iterator[Finding]:
         lists = {
             name: partial(commands.run, "ansible-inventory", "-i", path, "--list") for name, path in sources.items()
         }
-        yield Finding("Inventory without discovery", count, in_turn(lists, runs), goals={_SAME: 2})
+        lists[_BY_NAME] = partial(lists["selfheal.cluster.nodes"], ANSIBLE_INVENTORY_ENABLED="selfheal.cluster.nodes")
+        seconds = in_turn(lists, runs)
+        by_name = {_BY_NAME: seconds.pop(_BY_NAME), _PLAIN: seconds[_PLAIN]}
+        yield Finding("Inventory without discovery", count, seconds, goals={_SAME: 2})
+        yield Finding("Inventory without discovery, enabled by name", count, by_name, goals={_PLAIN: 2})

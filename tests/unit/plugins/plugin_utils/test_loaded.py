@@ -49,7 +49,7 @@ def test_a_static_topology_loads_what_it_needs_and_nothing_else() -> None:
     core = {"_config.topology", "_errors", "_model", "_names", "_options", "_strategies.registry"}
     plugin = {
         "inventory.nodes",
-        *(f"plugin_utils.{name}" for name in ("_ahead", "_options")),
+        *(f"plugin_utils.{name}" for name in ("_ahead", "_garbage", "_options")),
         *(f"plugin_utils._inventory_{part}" for part in ("file", "problems", "text")),
     }
     assert _ours(imported) == plugin | {f"module_utils.{name}" for name in core}
