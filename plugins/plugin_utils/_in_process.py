@@ -9,6 +9,7 @@ tenth of that. The process of an action plugin exists already, forked for this o
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import shutil
@@ -237,11 +238,14 @@ def result_of(command: Command, request: Request) -> dict[str, Any]:
 @contextmanager
 def isolated() -> Iterator[None]:
     """Isolate the command as a process of its own would: own signal handlers, output discarded, clean-up at the end."""
+    # To collect garbage would go through all that Ansible has in memory, and so copy it into this fork.
+    gc.freeze()
     kept = {number: signal.getsignal(number) for number in SIGNALS}
     try:
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
             yield
     finally:
+        gc.unfreeze()
         remove_files()
         for number, handler in kept.items():
             signal.signal(number, handler)

@@ -9,7 +9,6 @@ such as a system that is out of memory, takes along only the runs that were not 
 
 from __future__ import annotations
 
-import gc
 import json
 import os
 import signal
@@ -75,8 +74,6 @@ def _do(work: Callable[[HandOver], None], sending: Connection, results: Connecti
     for number in SIGNALS:
         # What the worker has there would end the worker.
         signal.signal(number, signal.SIG_DFL)
-    # To collect garbage would copy all that Ansible has in memory.
-    gc.freeze()
     one_at_a_time = threading.Lock()
 
     def hand_over(name: str, result: Mapping[str, Any]) -> None:

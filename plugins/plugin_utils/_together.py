@@ -22,6 +22,7 @@ from typing import Any
 
 from ansible import constants as C
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.interruption import ending_threads
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import given_by, is_this_python, result_of
@@ -155,7 +156,7 @@ def run_together(command: Command, requests: Mapping[str, Request], hand_over: H
     workers = len(requests) if all_at_once else _AT_ONCE
     at_first, later = list(requests.items())[:workers], deque(list(requests.items())[workers:])
     _allow_files()
-    with _shared_watches(all_at_once), ending_threads() as is_over:
+    with sharing(), _shared_watches(all_at_once), ending_threads() as is_over:
 
         def one(name: str, request: Request) -> None:
             if is_over():

@@ -19,6 +19,7 @@ from tests.harness.ansible.background import run_playbook
 from tests.harness.ansible.command import Ansible
 from tests.harness.dns.faults import faulty_nameserver, silence
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole
+from tests.harness.kubernetes.credential_plugin import CredentialPlugin
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.kubernetes.watching import params_of, requests
 from tests.harness.waiting import wait_until
@@ -257,6 +258,16 @@ def test_what_is_said_of_one_topology_is_not_for_the_others(ansible: Ansible, tm
 
 
 @pytest.mark.double("a real cluster does not tell its watches")
+def test_a_fleet_signs_in_once(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(1) as nodes, kube_api() as api:
+        api.add_pod("chat", nodes[0].address)
+        plugin = CredentialPlugin(api, tmp_path)
+        config = {"kubeconfig": plugin.kubeconfig(), "namespace": "prod", "lookup": "pods", "node_basename": "app"}
+        each = topology(nodes, strategy="kubernetes", config=config)
+        ansible.playbook(CONVERGE, "-i", str(inventory(tmp_path, chat=each, shop=each, pay=each))).ok()
+        assert (plugin.runs, len(api.requests)) == (1, 3)
+
+
 def test_loops_share_the_watch_of_a_namespace(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes, kube_api() as api:
         topologies = {}

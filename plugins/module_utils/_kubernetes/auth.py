@@ -115,10 +115,17 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
         loaded.namespace,
         configuration,
         tls,
-        configuration.pool(tls) if isinstance(configuration, TokenConfiguration) else pool_through(configuration, tls),
+        pool_of(configuration, tls),
         (("Accept", "application/json"), ("User-Agent", USER_AGENT), *credentials.items(), *loaded.headers),
         tuple(part for part in credentials.get("authorization", "").split(" ")[1:] if part),
     )
+
+
+def pool_of(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
+    """A new pool of urllib3, which has no connection yet. See :class:`ApiConnection` for the arguments."""
+    if isinstance(configuration, TokenConfiguration):
+        return configuration.pool(tls)
+    return pool_through(configuration, tls)
 
 
 def target_of(config: Mapping[str, Any]) -> tuple[Any, ...]:

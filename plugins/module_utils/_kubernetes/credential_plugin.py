@@ -20,6 +20,7 @@ import shutil
 import signal
 import subprocess
 import time
+from datetime import datetime
 from typing import Any, Mapping, NamedTuple, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
@@ -27,6 +28,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import m
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
     MalformedError,
     text_in,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import (
+    Credentials,
+    shared_credentials,
 )
 
 SECONDS = 60.0
@@ -54,7 +59,7 @@ class _Output(NamedTuple):
 
 
 def credentials_of(whose: str, settings: Any, cluster: Mapping[str, Any]) -> dict[str, str]:
-    """Run the plugin.
+    """Run the plugin, or take what it has given to another topology of this process.
 
     :param whose: the kubeconfig's user, for messages.
     :param settings: the value of ``exec``.
@@ -69,12 +74,16 @@ def credentials_of(whose: str, settings: Any, cluster: Mapping[str, Any]) -> dic
     argv, version = _argv(settings, what), text_in(settings, "apiVersion", what)
     own = _own_environment(settings, what)
     info = _info(version, cluster if settings.get("provideClusterInfo") else None)
-    try:
-        if text_in(settings, "interactiveMode", what) == "Always":
-            raise _CredentialPluginError("it needs a terminal (interactiveMode: Always), and there is none")
+
+    def run() -> Credentials:
         environment = {**os.environ, **own, "KUBERNETES_EXEC_INFO": info}
         output = _run([_program(argv[0], settings), *argv[1:]], environment)
         return _credentials(argv[0], output, version, _secrets(environment, argv[1:]))
+
+    try:
+        if text_in(settings, "interactiveMode", what) == "Always":
+            raise _CredentialPluginError("it needs a terminal (interactiveMode: Always), and there is none")
+        return shared_credentials(repr((argv, own, info, cluster.get("server"))), run).user
     except _CredentialPluginError as error:
         raise DiscoveryError(f"{what}: {error}") from None
 
@@ -190,7 +199,7 @@ def _read(process: subprocess.Popen[bytes], deadline: float) -> _Output:
         return _Output(None, stdout, stderr)
 
 
-def _credentials(command: str, output: _Output, version: str, known: Sequence[str]) -> dict[str, str]:
+def _credentials(command: str, output: _Output, version: str, known: Sequence[str]) -> Credentials:
     printed = output.stdout.decode("utf-8", "replace")
     reason = _reason(output.stderr.decode("utf-8", "replace"), [*known, *_PRINTED.findall(printed)])
     if output.code is None:
@@ -206,7 +215,15 @@ def _credentials(command: str, output: _Output, version: str, known: Sequence[st
     if certificate and key:
         user["client-certificate-data"] = base64.b64encode(certificate.encode()).decode()
         user["client-key-data"] = base64.b64encode(key.encode()).decode()
-    return user
+    return Credentials(user, _time_of(_text(status.get("expirationTimestamp"))))
+
+
+def _time_of(text: str) -> float:
+    """A time of RFC 3339 in seconds since 1970; 0 for anything else."""
+    try:
+        return datetime.strptime(re.sub(r"\.[0-9]+", "", text), "%Y-%m-%dT%H:%M:%S%z").timestamp()
+    except ValueError:
+        return 0.0
 
 
 def _status(command: str, printed: str, version: str, reason: str) -> Mapping[str, Any]:

@@ -21,9 +21,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
     OptionError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import within
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
-    AbortableConnection,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.advice import (
     about_break,
     about_path,
@@ -36,11 +33,17 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.answe
     root_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_connection import (
+    ListConnection,
+    list_connection,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import (
     RESOURCES,
     Resource,
     page_of,
+    without_bulk,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import forget_credentials
 
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
@@ -125,8 +128,8 @@ def list_all(
     :raises ApiError: any page failed.
     :raises OptionError: the API server refuses a selector.
     """
-    with _abortable_of(connection, listing) as abortable:
-        return _list_all(connection, config, listing, take, abortable, pages)
+    with in_words(connection, listing.what(), listing.timeout), list_connection(connection) as over:
+        return _list_all(connection, config, listing, take, over, pages)
 
 
 def _list_all(
@@ -134,7 +137,7 @@ def _list_all(
     config: Mapping[str, Any],
     listing: ListRequest,
     take: Callable[[list[Any]], T],
-    abortable: AbortableConnection,
+    over: ListConnection,
     pages: Optional[int],
 ) -> list[T]:
     budget = MAX_BYTES
@@ -142,7 +145,7 @@ def _list_all(
         taken: list[T] = []
         token = ""
         for _page in range(MAX_PAGES):
-            answer = _get(connection, listing, listing.path(token), budget, abortable)
+            answer = _get(connection, listing, listing.path(token), budget, over)
             if answer.status == _GONE and token:
                 break
             if answer.status != 200:
@@ -150,6 +153,7 @@ def _list_all(
             budget -= len(answer.body)
             items, token = read_page(listing, answer, page_of)
             taken.append(take(items))
+            del answer, items  # else they stay while the next page is read
             if not token or len(taken) == pages:
                 return taken
         else:
@@ -161,32 +165,25 @@ def _list_all(
     )
 
 
-@contextlib.contextmanager
-def _abortable_of(connection: ApiConnection, listing: ListRequest) -> Iterator[AbortableConnection]:
-    """A connection for the requests of one list, closed after the last one."""
-    abortable = AbortableConnection()
-    with in_words(connection, listing.what(), listing.timeout):
-        abortable.guard(connection.pool.connection_from_url(connection.host))
-    try:
-        yield abortable
-    finally:
-        connection.pool.clear()
-        abortable.close()
-
-
-def _get(
-    connection: ApiConnection, listing: ListRequest, path: str, budget: int, abortable: AbortableConnection
-) -> ApiAnswer:
+def _get(connection: ApiConnection, listing: ListRequest, path: str, budget: int, over: ListConnection) -> ApiAnswer:
     import urllib3
 
     deadline = time.monotonic() + listing.timeout
 
     def ask() -> ApiAnswer:
-        with send(connection, path, urllib3.Timeout(total=listing.timeout)) as response:
+        with send(over.used_by(connection), path, urllib3.Timeout(total=listing.timeout)) as response:
             return read_answer(listing, response, budget, deadline)
 
-    with in_words(connection, listing.what(), listing.timeout):
-        return within(listing.timeout, ask, abortable.abort)
+    def ask_again_if_dropped() -> ApiAnswer:
+        """Either end may close a connection at rest, at any moment (RFC 9112 section 9.5)."""
+        try:
+            return ask()
+        except urllib3.exceptions.HTTPError:
+            if time.monotonic() >= deadline:
+                raise
+        return ask()
+
+    return within(listing.timeout, ask_again_if_dropped if over.has_rested else ask, over.abortable.abort)
 
 
 def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
@@ -194,7 +191,7 @@ def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
     :param timeout: a ``urllib3.Timeout``.
     :returns: the response; its body has not been read yet.
     """
-    return connection.pool.request(
+    response = connection.pool.request(
         "GET",
         connection.host + path,
         headers=connection.headers_for_urllib3(),
@@ -203,6 +200,9 @@ def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
         redirect=False,
         preload_content=False,
     )
+    if response.status == 401:
+        forget_credentials()
+    return response
 
 
 def read_answer(listing: ListRequest, response: Any, budget: int, deadline: float) -> ApiAnswer:
@@ -272,7 +272,7 @@ def read_page(listing: ListRequest, answer: ApiAnswer, read: Callable[[Any, Reso
     :raises ApiError: the answer is not a page of this list.
     """
     try:
-        return read(json.loads(answer.body), listing.resource)
+        return read(json.loads(answer.body, object_hook=without_bulk), listing.resource)
     except DiscoveryError as error:
         raise ApiError(f"{listing.what()}: {error}", 200) from None
     except (ValueError, RecursionError):

@@ -14,6 +14,8 @@ from typing import Any, NamedTuple
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import version_in
 
+_BULK = frozenset(("managedFields", "containers", "initContainers", "volumes", "tolerations"))
+
 
 class Resource(NamedTuple):
     group: str
@@ -65,3 +67,13 @@ def version_of(payload: Any, resource: Resource) -> str:
     if version is None:
         raise DiscoveryError(f"the API server's {resource.kind} has no proper 'resourceVersion'")
     return version
+
+
+def without_bulk(decoded: dict[str, Any]) -> dict[str, Any]:
+    """An object of JSON without the lists that nothing here reads, which are most of a pod. As the ``object_hook`` of a
+    decoder it keeps them from adding up over a page. A label of such a name is a text, and stays."""
+    if not _BULK.isdisjoint(decoded):
+        for key in _BULK:
+            if isinstance(decoded.get(key), list):
+                del decoded[key]
+    return decoded

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import ssl
 import traceback
-from typing import Any
+from hashlib import sha256
+from typing import Any, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, MissingLibraryError
 
@@ -46,6 +47,23 @@ def context_of(configuration: Any) -> ssl.SSLContext:
     except (OSError, ValueError) as error:
         raise _unread("the client certificate, or its key,", "the kubeconfig's user", error) from None
     return context
+
+
+def digest_of(configuration: Any) -> bytes:
+    """A digest of all that TLS is set up with. Files count by what they hold, since they are renewed in place."""
+    files = (configuration.ssl_ca_cert, configuration.cert_file, configuration.key_file)
+    settings = (configuration.verify_ssl, configuration.tls_server_name, getattr(configuration, "ca_cert_data", None))
+    return sha256(repr((*settings, *map(_content_of, files))).encode()).digest()
+
+
+def _content_of(path: Optional[str]) -> object:
+    if not path:
+        return None
+    try:
+        with open(path, "rb") as file:
+            return file.read()
+    except OSError:
+        return path
 
 
 def _trust(context: ssl.SSLContext, configuration: Any) -> None:
