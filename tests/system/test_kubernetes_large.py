@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a long list of large pods takes of memory."""
+"""What a long list of large pods takes of memory and time."""
 
 from __future__ import annotations
 
@@ -9,11 +9,20 @@ import json
 import tracemalloc
 from collections.abc import Callable
 
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import connect
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest, list_all
+
 from tests.benchmarks.api import NAMESPACE, api, pods
 from tests.benchmarks.discover_pods import discovered
 from tests.benchmarks.raw_get import PAGE
-from tests.harness.kubernetes.asking import ask
-from tests.harness.kubernetes.double import any_kube_api
+from tests.harness.held import Held
+from tests.harness.kubernetes.asking import ask, failed
+from tests.harness.kubernetes.double import any_kube_api, kube_api
+from tests.harness.kubernetes.watching import PATIENCE, params_of
+from tests.harness.waiting import wait_until
 
 
 def _peak(work: Callable[[], object]) -> int:
@@ -37,3 +46,27 @@ def test_a_label_is_not_left_out_for_its_name() -> None:
         cluster.add_pod("chat-0", "10.1.0.1", labels={"volumes": "chat"})
         found = ask(**cluster.auth, namespace=cluster.namespace, node_basename=None, node_basename_label="volumes")
     assert found.names == {"chat@10.1.0.1"}
+
+
+@pytest.mark.double("it counts requests")
+def test_the_next_page_is_asked_for_early_and_given_up_with_the_list() -> None:
+    with kube_api() as cluster:
+        for number in (1, 2):
+            cluster.add_pod(f"chat-{number}", f"10.1.0.{number}")
+        cluster.hang(page=2)
+
+        def take(_items: object) -> None:
+            wait_until(lambda: bool(cluster.faulted), PATIENCE, "the request for the second page")
+            raise DiscoveryError("of no use")
+
+        held, config = Held(), source_of(params_of(cluster)).config
+        with pytest.raises(DiscoveryError, match="of no use"):
+            list_all(connect(config), config, ListRequest("pods", cluster.namespace, None, None, 1, 3600), take)
+        held.await_threads()
+
+
+@pytest.mark.double("it makes up an answer")
+def test_a_page_that_goes_on_in_two_ways_fails_the_discovery() -> None:
+    with kube_api() as cluster:
+        cluster.answer(b'{"kind": "PodList", "metadata": {"continue": "a"}, "metadata": {}, "items": []}')
+        assert "two continue tokens" in failed(**cluster.auth)

@@ -55,6 +55,7 @@ class ListConnection:
         return replace(api, pool=self._manager)
 
     def close(self) -> None:
+        self.abortable.abort()  # a page may be under way
         self._pool.close()
         self.abortable.close()
 

@@ -11,7 +11,9 @@ from __future__ import annotations
 import contextlib
 import json
 import time
+from concurrent.futures import Future
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
 from urllib.parse import urlencode
 
@@ -20,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
     DiscoveryError,
     OptionError,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import within
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread, within
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.advice import (
     about_break,
     about_path,
@@ -40,6 +42,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import (
     RESOURCES,
     Resource,
+    announced_token,
     page_of,
     without_bulk,
 )
@@ -123,7 +126,7 @@ def list_all(
     """Read a list to its end.
 
     :param config: has the selectors as the user gave them, for the error about a bad one.
-    :param take: turns the items of one page into what is kept, so that at most one raw page is in memory.
+    :param take: turns the items of one page into what is kept, so that at most one decoded page is in memory.
     :param pages: the most pages to read, where a part of the list is enough.
     :raises ApiError: any page failed.
     :raises OptionError: the API server refuses a selector.
@@ -140,21 +143,28 @@ def _list_all(
     over: ListConnection,
     pages: Optional[int],
 ) -> list[T]:
+    get = partial(_get, connection, listing, over)
     budget = MAX_BYTES
     for _restart in range(MAX_RESTARTS + 1):
         taken: list[T] = []
         token = ""
-        for _page in range(MAX_PAGES):
-            answer = _get(connection, listing, listing.path(token), budget, over)
+        coming: Optional[Future[ApiAnswer]] = None
+        for page in range(1, MAX_PAGES + 1):
+            answer = coming.result() if coming else get(listing.path(token), budget)
             if answer.status == _GONE and token:
                 break
             if answer.status != 200:
                 raise refusal(connection, config, listing, answer)
             budget -= len(answer.body)
+            # The server takes as long to write the next page as this one takes to decode.
+            announced = "" if page in (pages, MAX_PAGES) else announced_token(answer.body)
+            coming = in_a_thread(partial(get, listing.path(announced), budget)) if announced else None
             items, token = read_page(listing, answer, page_of)
+            if coming and token != announced:
+                raise ApiError(f"{listing.what()}: a page has two continue tokens; is config.host a proxy?", 200)
             taken.append(take(items))
             del answer, items  # else they stay while the next page is read
-            if not token or len(taken) == pages:
+            if not token or page == pages:
                 return taken
         else:
             raise ApiError(f"{listing.what()}: more than {MAX_PAGES} pages; raise config.page_size", 200)
@@ -165,7 +175,7 @@ def _list_all(
     )
 
 
-def _get(connection: ApiConnection, listing: ListRequest, path: str, budget: int, over: ListConnection) -> ApiAnswer:
+def _get(connection: ApiConnection, listing: ListRequest, over: ListConnection, path: str, budget: int) -> ApiAnswer:
     import urllib3
 
     deadline = time.monotonic() + listing.timeout

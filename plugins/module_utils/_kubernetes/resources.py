@@ -14,6 +14,8 @@ from typing import Any, NamedTuple
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import version_in
 
+_HEAD = 8192
+_ANNOUNCED = re.compile(rb'\{[^{}]*"metadata": ?\{[^{}]*"continue": ?"([\w=-]+)"')
 _BULK = frozenset(("managedFields", "containers", "initContainers", "volumes", "tolerations"))
 
 
@@ -67,6 +69,13 @@ def version_of(payload: Any, resource: Resource) -> str:
     if version is None:
         raise DiscoveryError(f"the API server's {resource.kind} has no proper 'resourceVersion'")
     return version
+
+
+def announced_token(body: bytes) -> str:
+    """The continue token of a page that is not decoded yet; empty unless it stands before the items, as it does with
+    the API server (seen on 1.34)."""
+    found = _ANNOUNCED.match(body, 0, _HEAD)
+    return found[1].decode() if found else ""
 
 
 def without_bulk(decoded: dict[str, Any]) -> dict[str, Any]:
