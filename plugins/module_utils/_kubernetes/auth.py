@@ -16,13 +16,15 @@ from __future__ import annotations
 import os
 import re
 import ssl
-import threading
-import traceback
 from dataclasses import dataclass, field
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import Loaded, load_kubeconfig
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import (
+    Loaded,
+    client_configuration,
+    load_kubeconfig,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
     KubeconfigSource,
     choose,
@@ -46,7 +48,6 @@ _ENVIRONMENT = {
     "kubeconfig": ("K8S_AUTH_KUBECONFIG",),
     "validate_certs": ("K8S_AUTH_VALIDATE_CERTS", "K8S_AUTH_VERIFY_SSL"),
 }
-_IMPORTING = threading.Lock()
 # A header's value must be valid: the error of http.client for an invalid one quotes it, token included.
 _CREDENTIAL = re.compile(r"[\x21-\x7e]+( [\x21-\x7e]+)?")
 
@@ -97,15 +98,9 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
     :raises MissingLibraryError: the kubernetes client, or urllib3, is not installed.
     """
     options = _with_environment(config)
-    source = _kubeconfig(options)
-    # There are many ways to say for which hosts a proxy is used, and the kubernetes client knows them.
-    configuration = _client_configuration() if source or is_proxied(options["host"]) else TokenConfiguration()
+    loaded = _loaded(options)
+    configuration = loaded.configuration
     require_urllib3()
-    loaded = Loaded("default", ())
-    if source:
-        loaded = load_kubeconfig(source, options["context"], configuration)
-    elif not options["host"]:
-        loaded = Loaded(load_service_account(SERVICE_ACCOUNT, configuration), ())
     _override(options, configuration)
     host = _checked_host(configuration.host)
     tls = context_of(configuration) if host.startswith("https:") else None
@@ -171,6 +166,17 @@ def _with_environment(config: Mapping[str, Any]) -> dict[str, Any]:
     return options
 
 
+def _loaded(options: Mapping[str, Any]) -> Loaded:
+    """What the source says, before the options override it."""
+    source = _kubeconfig(options)
+    if source:
+        return load_kubeconfig(source, options["context"], options["host"])
+    # There are many ways to say for which hosts a proxy is used, and the kubernetes client knows them.
+    configuration = client_configuration() if is_proxied(options["host"]) else TokenConfiguration()
+    namespace = "default" if options["host"] else load_service_account(SERVICE_ACCOUNT, configuration)
+    return Loaded(configuration, namespace, ())
+
+
 def _kubeconfig(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
     """
     :returns: the kubeconfig files to read; None where ``host`` or the service account of a pod is used.
@@ -192,22 +198,6 @@ def _kubeconfig(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
     return source_of(DEFAULT_KUBECONFIG, must_exist=True)
 
 
-def _client_configuration() -> Any:
-    """
-    :raises MissingLibraryError: the kubernetes client is not installed.
-    """
-    try:
-        # Some of its modules import one another in a circle: a second thread could see them half imported.
-        with _IMPORTING:
-            from kubernetes.client import Configuration
-    except ImportError:
-        raise MissingLibraryError("kubernetes", traceback.format_exc()) from None
-    # Calling the class itself would copy the process-wide default where somebody has set one.
-    configuration = type.__call__(Configuration)
-    configuration.tls_server_name = None  # an old client does not know it
-    return configuration
-
-
 def _override(options: Mapping[str, Any], configuration: Any) -> None:
     if options["host"]:
         configuration.host = options["host"]
@@ -215,6 +205,7 @@ def _override(options: Mapping[str, Any], configuration: Any) -> None:
         configuration.api_key = {"authorization": "Bearer " + options["api_key"].strip()}
     if options["ca_cert"]:
         configuration.ssl_ca_cert = _readable("config.ca_cert", options["ca_cert"])
+        configuration.ca_cert_data = None
     if options["validate_certs"] is not None:
         configuration.verify_ssl = options["validate_certs"]
 

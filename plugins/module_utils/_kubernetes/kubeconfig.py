@@ -12,9 +12,14 @@ from __future__ import annotations
 
 import re
 import threading
+import traceback
 from typing import Any, Mapping, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
+    DiscoveryError,
+    MissingLibraryError,
+    OptionError,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import credentials_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.impersonation import impersonation
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
@@ -25,22 +30,30 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
     not_a_kubeconfig,
     text_in,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.proxies import is_proxied
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import (
+    token_configuration_of,
+)
 
+_IMPORTING = threading.Lock()
 _FILES = threading.Lock()
 _PROXY = re.compile(r"(?:https?|socks5h?)://[^\s/?#]+/?")
 
 
 class Loaded(NamedTuple):
-    """The namespace of the context, and the headers to send in addition to those of the client's configuration."""
+    """A ``TokenConfiguration`` or the client's, the namespace of the context, and the headers to send in addition."""
 
+    configuration: Any
     namespace: str
     headers: tuple[tuple[str, str], ...]
 
 
-def load_kubeconfig(source: KubeconfigSource, context: Optional[str], configuration: Any) -> Loaded:
-    """Fill ``configuration`` from a kubeconfig. The file is never written to.
+def load_kubeconfig(source: KubeconfigSource, context: Optional[str], host: Optional[str]) -> Loaded:
+    """Read a kubeconfig. The file is never written to.
 
     :param context: None for the file's current one.
+    :param host: the URL that is asked in the place of its server, if there is one.
+    :raises MissingLibraryError: it takes a library that is not installed.
     :raises OptionError: the file can't be read, is not a kubeconfig, or has no such context.
     :raises DiscoveryError: its credential plugin, or sign-in provider, gave no credentials.
     """
@@ -52,6 +65,10 @@ def load_kubeconfig(source: KubeconfigSource, context: Optional[str], configurat
         user = _signed_in(chosen, whose)
     except MalformedError as error:
         raise not_a_kubeconfig(chosen.source.paths, str(error)) from None
+    with_a_token = token_configuration_of(chosen.cluster, user)
+    if with_a_token and not is_proxied(host or with_a_token.host):
+        return Loaded(with_a_token, chosen.namespace, headers)
+    configuration = client_configuration()
     _load(chosen, user, configuration)
     configuration.refresh_api_key_hook = None  # it would restore the values of the file
     configuration.tls_server_name = chosen.cluster.get("tls-server-name")
@@ -65,7 +82,24 @@ def load_kubeconfig(source: KubeconfigSource, context: Optional[str], configurat
             f"the auth-provider {name!r} of {whose} gave no credentials; newer clusters have a credential plugin (exec)"
             " in its place"
         )
-    return Loaded(chosen.namespace, headers)
+    return Loaded(configuration, chosen.namespace, headers)
+
+
+def client_configuration() -> Any:
+    """An empty one of the kubernetes client.
+
+    :raises MissingLibraryError: the kubernetes client is not installed.
+    """
+    try:
+        # Some of its modules import one another in a circle: a second thread could see them half imported.
+        with _IMPORTING:
+            from kubernetes.client import Configuration
+    except ImportError:
+        raise MissingLibraryError("kubernetes", traceback.format_exc()) from None
+    # Calling the class itself would copy the process-wide default where somebody has set one.
+    configuration = type.__call__(Configuration)
+    configuration.tls_server_name = None  # an old client does not know it
+    return configuration
 
 
 def _proxy(cluster: Mapping[str, Any]) -> str:

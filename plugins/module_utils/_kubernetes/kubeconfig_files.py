@@ -13,10 +13,11 @@ kubectl were measured on kubectl 1.32.
 from __future__ import annotations
 
 import os
+import traceback
 from dataclasses import dataclass
 from typing import Any, Iterator, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError, OptionError
 
 _OPTION = "config.kubeconfig"
 _MAX_BYTES = 16 * 1024 * 1024
@@ -146,8 +147,10 @@ def _file(path: str, content: bytes) -> _KubeconfigFile:
 
 
 def _yaml(content: bytes) -> Any:
-    import yaml
-
+    try:
+        import yaml
+    except ImportError:
+        raise MissingLibraryError("PyYAML", traceback.format_exc()) from None
     try:
         return yaml.safe_load(content)
     except yaml.YAMLError as error:

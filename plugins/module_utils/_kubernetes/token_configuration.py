@@ -1,20 +1,22 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Access to an API server without a kubeconfig or a proxy: a host with a token, or a pod's own service account.
+"""Access to an API server with a token and without a proxy: from options, a pod's service account or a kubeconfig.
 
 For anything else there is the kubernetes client; importing any part of it takes half a second and 20 MB.
 """
 
 from __future__ import annotations
 
+import base64
 import os
 import ssl
 from dataclasses import dataclass, field
-from typing import Any, Optional
+from typing import Any, Mapping, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 
+_FILE, _DATA = "certificate-authority", "certificate-authority-data"
 _ADDRESS = ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")
 
 
@@ -26,7 +28,7 @@ class TokenConfiguration:
     api_key: dict[str, str] = field(default_factory=dict, repr=False)
     verify_ssl: bool = True
     ssl_ca_cert: Optional[str] = None
-    ca_cert_data: None = None
+    ca_cert_data: Optional[str] = None
     cert_file: None = None
     key_file: None = None
     tls_server_name: None = None
@@ -43,6 +45,27 @@ class TokenConfiguration:
         import urllib3
 
         return urllib3.PoolManager(ssl_context=tls)
+
+
+def token_configuration_of(cluster: Mapping[str, Any], user: Mapping[str, Any]) -> Optional[TokenConfiguration]:
+    """That of a kubeconfig's entries, where they have a server, its authority and a token.
+
+    :param cluster: with absolute paths.
+    :returns: None where they have anything else, or anything wrong. Both are for the kubernetes client.
+    """
+    is_known = set(user) == {"token"} and set(cluster) in ({"server", _FILE}, {"server", _DATA})
+    if not is_known or not all(value and isinstance(value, str) for value in (*user.values(), *cluster.values())):
+        return None
+    if _FILE in cluster and not os.path.isfile(cluster[_FILE]):
+        return None
+    try:
+        data = base64.b64decode(cluster[_DATA], validate=True).decode("ascii") if _DATA in cluster else None
+    except ValueError:
+        return None
+    if data is not None and "BEGIN CERTIFICATE" not in data:
+        return None
+    api_key = {"authorization": f"Bearer {user['token']}"}
+    return TokenConfiguration(cluster["server"], api_key, ssl_ca_cert=cluster.get(_FILE), ca_cert_data=data)
 
 
 def load_service_account(directory: str, configuration: Any) -> str:

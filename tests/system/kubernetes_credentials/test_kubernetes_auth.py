@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import shutil
 import socket
@@ -13,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError
 
 from tests.harness.certificates import CertificateAuthority
@@ -94,10 +96,30 @@ def test_neither_a_token_nor_a_pod_needs_the_kubernetes_client(api: KubeDouble, 
 
 
 @pytest.mark.usefixtures("without_the_client")
-def test_a_kubeconfig_and_a_proxy_need_it(api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("is_inside", [False, True], ids=["an authority in a file", "inside"])
+def test_nor_does_a_kubeconfig_with_a_token(api: KubeDouble, tmp_path: Path, is_inside: bool) -> None:
+    def trusting(authority: Path) -> str:
+        path = Path(api.kubeconfig(tmp_path / "config"))
+        content = yaml.safe_load(path.read_text())
+        inside = {"certificate-authority-data": base64.b64encode(authority.read_bytes()).decode()}
+        own = inside if is_inside else {"certificate-authority": str(authority)}
+        content["clusters"][0]["cluster"] = {"server": f"{api.url}/", **own}
+        path.write_text(yaml.safe_dump(content))
+        return str(path)
+
+    other = CertificateAuthority(tmp_path).certificate
+    assert namespaces(ask(kubeconfig=trusting(api.ca_cert))) == {"default"}
+    assert "TLS with" in failed(kubeconfig=trusting(other))
+    assert "TLS with" in failed(kubeconfig=trusting(api.ca_cert), ca_cert=str(other))
+
+
+@pytest.mark.usefixtures("without_the_client")
+def test_any_other_and_a_proxy_need_it(api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(MissingLibraryError, match="kubernetes"):
+        ask(kubeconfig=api.kubeconfig(tmp_path / "config", user={"username": "jane", "password": "of-the-tests"}))
+    monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:1")
     with pytest.raises(MissingLibraryError, match="kubernetes"):
         ask(kubeconfig=api.kubeconfig(tmp_path / "config"))
-    monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:1")
     with pytest.raises(MissingLibraryError, match="kubernetes"):
         ask(**api.auth)
 

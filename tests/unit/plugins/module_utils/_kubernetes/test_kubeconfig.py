@@ -14,7 +14,6 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import load_kubeconfig
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import KubeconfigSource
-from kubernetes.client import Configuration
 from kubernetes.config.kube_config import KubeConfigLoader
 
 _FILE = {
@@ -38,7 +37,7 @@ def test_the_client_writes_the_files_of_one_at_a_time(tmp_path: Path, monkeypatc
 
     def one(_number: int) -> None:
         both.wait(20)
-        load_kubeconfig(KubeconfigSource((str(path),), True), None, Configuration())
+        load_kubeconfig(KubeconfigSource((str(path),), True), None, None)
 
     monkeypatch.setattr(KubeConfigLoader, "load_and_set", load)
     with ThreadPoolExecutor(2) as pool:
