@@ -127,8 +127,8 @@ def text(found: Finding) -> str:
         line = f"  {contestant:<44} {shown(found.median(contestant), found.unit):>10}"
         line += f"   {shown(least, found.unit)} to {shown(most, found.unit)}"
         if contestant != found.ours:
-            line += f"   ours is {times(found.ratio(contestant))}"
-            line += verdict(found.reached(contestant), found.goals.get(contestant))
+            line += f"   ours is {times(found.ratio(contestant), found.unit)}"
+            line += verdict(found.reached(contestant), found.goals.get(contestant), found.unit)
         elif found.at_most is not None:
             line += f"   {'reached' if found.reached() else 'NOT REACHED'}: at most {shown(found.at_most, found.unit)}"
         lines.append(line)
@@ -143,15 +143,19 @@ def growth(findings: Sequence[Finding]) -> str:
     return f"{findings[0].work}, {sizes}: ours grows with the size to the power of {found}"
 
 
-def verdict(reached: bool | None, goal: float | None) -> str:
+def verdict(reached: bool | None, goal: float | None, unit: str) -> str:
     if goal is None:
         return ""
-    return f" ({'reached' if reached else 'NOT REACHED'}: {times(goal)})"
+    return f" ({'reached' if reached else 'NOT REACHED'}: {times(goal, unit)})"
 
 
-def times(ratio: float) -> str:
+def times(ratio: float, unit: str) -> str:
     """A ratio the way it is said: 1.25 ×, or 12 × faster where it is much below one."""
-    return f"{ratio:.2f} ×" if ratio > 0.5 else f"{1 / ratio:.1f} × faster"
+    return f"{ratio:.2f} ×" if ratio > 0.5 else f"{1 / ratio:.1f} × {better(unit)}"
+
+
+def better(unit: str) -> str:
+    return "faster" if unit == "s" else "leaner"
 
 
 def shown(value: float, unit: str) -> str:

@@ -17,7 +17,7 @@ import matplotlib.pyplot as plt
 from matplotlib.axes import Axes
 from matplotlib.ticker import FuncFormatter, LogLocator
 
-from tests.benchmarks.findings import FOUND, ROWS, Finding, by_work, read, shown, times
+from tests.benchmarks.findings import FOUND, ROWS, Finding, better, by_work, read, shown, times
 from tests.harness.paths import ROOT
 
 GUIDE = ROOT / "docs" / "docsite" / "rst" / "performance.rst"
@@ -64,7 +64,11 @@ def table(works: dict[str, list[Finding]]) -> str:
 
 def _row(findings: Sequence[Finding], rival: str | None) -> tuple[str, ...]:
     found = findings[-1]
-    beside = (rival, shown(found.median(rival), found.unit), times(found.ratio(rival))) if rival else ("", "", "")
+    beside = (
+        (rival, shown(found.median(rival), found.unit), times(found.ratio(rival), found.unit))
+        if rival
+        else ("", "", "")
+    )
     return (
         found.work,
         f"{found.size:,}",
@@ -78,12 +82,12 @@ def _goal(found: Finding, rival: str | None) -> str:
     reached = found.reached(rival)
     if reached is None:
         return ""
-    limit = _limit(found.goals[rival]) if rival else f"≤ {shown(found.at_most or 0, found.unit)}"
+    limit = _limit(found.goals[rival], found.unit) if rival else f"≤ {shown(found.at_most or 0, found.unit)}"
     return limit if reached else f"{limit}, **not reached**"
 
 
-def _limit(goal: float) -> str:
-    return f"≤ {goal:g} ×" if goal >= 1 else f"≥ {1 / goal:g} × faster"
+def _limit(goal: float, unit: str) -> str:
+    return f"≤ {goal:g} ×" if goal >= 1 else f"≥ {1 / goal:g} × {better(unit)}"
 
 
 def draw(works: dict[str, list[Finding]]) -> None:
