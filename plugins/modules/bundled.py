@@ -13,7 +13,7 @@ version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - For the collection's own action plugins only. It may change in any release, and a task that calls it fails.
+  - For the collection's own action plugins only. It may change in any release. A task that calls it fails.
   - Where a module needs a process of its own, as with C(become) or on another host, Ansible packs this small one in its
     place. The sources of the collection come with the arguments. Options and results are those of the other module.
 attributes:
@@ -40,7 +40,13 @@ EXAMPLES = r"""
   become: true
 """
 
-RETURN = ""
+RETURN = r"""
+msg:
+  description: That it is internal. All other results are those of the module that it starts.
+  returned: where a task calls it
+  type: str
+  sample: "selfheal.cluster.bundled is internal: call a module such as selfheal.cluster.membership"
+"""
 
 import gc
 import sys
@@ -51,7 +57,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._bundle import AR
 
 
 def main() -> None:
-    given = _load_params().get(ARGUMENT)
+    given = (_load_params() or {}).get(ARGUMENT)  # ansible-test gives none
     if not given:
         module = AnsibleModule(argument_spec={}, supports_check_mode=True)
         module.fail_json("selfheal.cluster.bundled is internal: call a module such as selfheal.cluster.membership")
