@@ -42,6 +42,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth 
     connect,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import forget_tokens
 
 if TYPE_CHECKING:
     from websockets.asyncio.client import ClientConnection
@@ -108,6 +109,8 @@ class ApiServer:
         except (asyncio.TimeoutError, DeadlinePassed):
             problem = f"{host} did not open it in time"
         except InvalidStatus as error:
+            if error.response.status_code == 401:
+                forget_tokens(self.connection.secrets)
             problem = self._refusal(pod, error.response)
             is_gone = says_gone(bytes(error.response.body or b""), pod.name)
         except ssl.SSLError as error:

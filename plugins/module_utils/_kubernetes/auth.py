@@ -31,7 +31,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
     source_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.proxies import is_proxied, pool_through
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.tls import context_of, require_urllib3
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.tls import (
+    context_of,
+    digest_of,
+    require_urllib3,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import (
     TokenConfiguration,
     load_service_account,
@@ -62,6 +66,7 @@ class ApiConnection:
     pool: a urllib3 pool, made from those two.
     headers: of each request. A name may occur several times.
     secrets: what no message may show.
+    tls_identity: equal for those whose ``tls`` was made of the same settings and certificates.
     """
 
     host: str
@@ -71,6 +76,7 @@ class ApiConnection:
     pool: Any
     headers: tuple[tuple[str, str], ...] = field(repr=False)
     secrets: tuple[str, ...] = field(repr=False)
+    tls_identity: object = field(repr=False)
 
     @property
     def is_basic(self) -> bool:
@@ -103,6 +109,7 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
     require_urllib3()
     _override(options, configuration)
     host = _checked_host(configuration.host)
+    digest = digest_of(configuration)
     tls = context_of(configuration) if host.startswith("https:") else None
     credentials = _credentials(configuration)
     return ApiConnection(
@@ -113,6 +120,8 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
         pool_of(configuration, tls),
         (("Accept", "application/json"), ("User-Agent", USER_AGENT), *credentials.items(), *loaded.headers),
         tuple(part for part in credentials.get("authorization", "").split(" ")[1:] if part),
+        # If a file was replaced meanwhile, nobody knows which of the two it has.
+        digest if digest == digest_of(configuration) else object(),
     )
 
 

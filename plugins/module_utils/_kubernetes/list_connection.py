@@ -20,7 +20,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abort
     AbortableConnection,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, pool_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.tls import digest_of
 
 STALLED = 0.1
 """Seconds without a change of turns after which nobody waits any more."""
@@ -33,7 +32,7 @@ LIFETIME = 300.0
 class ListConnection:
     """One socket at a time, which is opened by the first request, and again if it was closed.
 
-    ``has_rested``: an earlier list has used it, so the other end may have dropped it since.
+    ``has_rested``: its last request was of an earlier list, so the other end may have dropped it since.
 
     :raises urllib3.exceptions.HTTPError: the host is none that can be connected to.
     """
@@ -154,4 +153,4 @@ def list_connection(api: ApiConnection) -> Iterator[ListConnection]:
 
 def _route_of(api: ApiConnection) -> tuple[Any, ...]:
     """All that holds for a whole connection: where it leads, who is trusted there, and which certificate signs in."""
-    return api.host, getattr(api.pool, "proxy", None), api.configuration.proxy, digest_of(api.configuration)
+    return api.host, getattr(api.pool, "proxy", None), api.configuration.proxy, api.tls_identity

@@ -46,7 +46,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resou
     page_of,
     without_bulk,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import forget_credentials
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import forget_tokens
 
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
@@ -54,6 +54,8 @@ MAX_RESTARTS = 3
 _CHUNK = 1024 * 1024
 _ERROR_BYTES = 64 * 1024
 _GONE = 410
+_SILENCE = 0.2
+"""The share of the time-out after which a connection that has rested counts as dropped."""
 
 T = TypeVar("T")
 
@@ -180,14 +182,15 @@ def _get(connection: ApiConnection, listing: ListRequest, over: ListConnection, 
 
     deadline = time.monotonic() + listing.timeout
 
-    def ask() -> ApiAnswer:
-        with send(over.used_by(connection), path, urllib3.Timeout(total=listing.timeout)) as response:
+    def ask(silence: float = listing.timeout) -> ApiAnswer:
+        with send(over.used_by(connection), path, urllib3.Timeout(total=listing.timeout, read=silence)) as response:
             return read_answer(listing, response, budget, deadline)
 
     def ask_again_if_dropped() -> ApiAnswer:
-        """Either end may close a connection at rest, at any moment (RFC 9112 section 9.5)."""
+        """A server may close a connection at rest (RFC 9112 section 9.5); a failover does so silently."""
+        over.has_rested = False
         try:
-            return ask()
+            return ask(listing.timeout * _SILENCE)
         except urllib3.exceptions.HTTPError:
             if time.monotonic() >= deadline:
                 raise
@@ -211,7 +214,7 @@ def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
         preload_content=False,
     )
     if response.status == 401:
-        forget_credentials()
+        forget_tokens(connection.secrets)
     return response
 
 

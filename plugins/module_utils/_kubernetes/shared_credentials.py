@@ -12,7 +12,7 @@ from __future__ import annotations
 import threading
 import time
 from concurrent.futures import Future
-from typing import Callable, Hashable, NamedTuple
+from typing import Callable, Collection, Hashable, NamedTuple, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import shared
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread
@@ -37,10 +37,16 @@ class _Run(NamedTuple):
     answer: Future[Credentials]
 
     @property
+    def token(self) -> Optional[str]:
+        """What it gave, if that is a token alone. A certificate is not kept: its refusal may look like any fault."""
+        user = self.answer.result().user if self.answer.done() and not self.answer.exception() else {}
+        return user["token"].strip() if set(user) == {"token"} else None
+
+    @property
     def is_of_use(self) -> bool:
         if not self.answer.done():
             return True
-        if self.answer.exception() or time.monotonic() - self.began >= LONGEST:
+        if not self.token or time.monotonic() - self.began >= LONGEST:
             return False
         return time.time() < self.answer.result().expire - _MARGIN
 
@@ -59,10 +65,13 @@ class _Runs:
                 self._runs[plugin] = _Run(time.monotonic(), in_a_thread(run))
             return self._runs[plugin].answer
 
-    def close(self) -> None:
-        """Forget all answers."""
+    def forget(self, tokens: Collection[str]) -> None:
         with self._lock:
-            self._runs = {key: one for key, one in self._runs.items() if not one.answer.done()}
+            self._runs = {key: one for key, one in self._runs.items() if one.token not in tokens}
+
+    def close(self) -> None:
+        with self._lock:
+            self._runs = {}
 
 
 def shared_credentials(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
@@ -75,8 +84,8 @@ def shared_credentials(plugin: Hashable, run: Callable[[], Credentials]) -> Cred
     return runs.answer_of(plugin, run).result() if runs else run()
 
 
-def forget_credentials() -> None:
-    """Have each plugin run again, since an API server has refused somebody."""
+def forget_tokens(refused: Collection[str]) -> None:
+    """Have the plugins run again that gave these, which an API server has refused."""
     runs = shared(_Runs)
     if runs:
-        runs.close()
+        runs.forget(refused)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import ssl
 import traceback
 from hashlib import sha256
@@ -57,8 +58,8 @@ def digest_of(configuration: Any) -> bytes:
 
 
 def _content_of(path: Optional[str]) -> object:
-    if not path:
-        return None
+    if not path or not os.path.isfile(path):  # a pipe can be read only once
+        return path
     try:
         with open(path, "rb") as file:
             return file.read()

@@ -18,7 +18,7 @@ import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError
 
 from tests.harness.certificates import CertificateAuthority
-from tests.harness.kubernetes.asking import SECRET, ask, failed, namespaces, refused
+from tests.harness.kubernetes.asking import SECRET, ask, change, failed, namespaces, refused
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 
 pytestmark = pytest.mark.double("each test has a server, a token or a certificate of its own")
@@ -164,7 +164,7 @@ def test_nothing_says_where(tmp_path: Path) -> None:
     assert "config.kubeconfig: the address of the API server is unknown" in refused()
 
 
-def test_the_process_wide_default_of_the_client_is_neither_used_nor_changed(api: KubeDouble) -> None:
+def test_the_process_wide_default_of_the_client_is_neither_used_nor_changed(api: KubeDouble, tmp_path: Path) -> None:
     from kubernetes.client import Configuration
 
     theirs = Configuration(host="https://127.0.0.1:1")
@@ -172,7 +172,8 @@ def test_the_process_wide_default_of_the_client_is_neither_used_nor_changed(api:
     Configuration.set_default(theirs)
     try:
         assert "401" in failed(host=api.url, ca_cert=str(api.ca_cert))
-        assert namespaces(ask(**api.auth)) == {"default"}
+        by_the_client = change(api.kubeconfig(tmp_path / "config"), "cluster", tls_server_name="localhost")
+        assert namespaces(ask(kubeconfig=by_the_client)) == {"default"}
         default = Configuration.get_default_copy()
         assert (default.host, default.api_key) == (theirs.host, theirs.api_key)
     finally:

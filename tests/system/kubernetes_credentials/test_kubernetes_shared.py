@@ -15,10 +15,14 @@ from typing import Any
 import pytest
 from aiohttp import web
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import list_connection, shared_credentials
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import (
+    list_connection,
+    listing,
+    shared_credentials,
+)
 
 from tests.harness.certificates import CertificateAuthority
-from tests.harness.kubernetes.asking import ask, by_list, failed, filled, namespaces
+from tests.harness.kubernetes.asking import Way, ask, by_list, by_port_forward, failed, filled, namespaces
 from tests.harness.kubernetes.credential_plugin import NEVER, CredentialPlugin
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.watching import PATIENCE
@@ -55,6 +59,7 @@ def patient(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each list waits for its turn, however busy the machine is."""
     monkeypatch.setattr(list_connection, "STALLED", 3600)
     monkeypatch.setattr(list_connection, "LONGEST_WAIT", 3600)
+    monkeypatch.setattr(listing, "_SILENCE", 1)
 
 
 @pytest.mark.usefixtures("patient")
@@ -98,9 +103,10 @@ class TestConnection:
         assert namespaces(ask(**api.auth, namespace="prod")) == {"prod"}
         assert len(connections) == 2
 
-    def test_one_that_was_dropped_fails_no_discovery(self, api: KubeDouble) -> None:
+    @pytest.mark.parametrize("fault", ["hang", "hang_up"])
+    def test_one_that_was_dropped_fails_no_discovery(self, api: KubeDouble, fault: str) -> None:
         assert not by_list(**api.auth)
-        api.hang_up(times=1)
+        getattr(api, fault)(times=1)
         assert namespaces(ask(**api.auth)) == {"default"}
         assert len(api.requests) == 3
 
@@ -132,6 +138,19 @@ class TestConnection:
         assert not by_list(**config, validate_certs=False)
         assert "TLS with" in failed(**config)
 
+    def test_it_counts_as_what_it_was_verified_with(self, api: KubeDouble, tmp_path: Path) -> None:
+        renewed = tmp_path / "renewed.crt"
+        renewed.write_bytes(api.ca_cert.read_bytes())
+        other = CertificateAuthority(tmp_path).certificate
+
+        async def renew(_request: web.BaseRequest) -> None:
+            renewed.write_bytes(other.read_bytes())
+
+        api.serve(renew)
+        ask(**{**api.auth, "ca_cert": str(renewed)}, namespaces=["prod", "team"])
+        assert len(api.requests) == 2
+        assert "TLS with" in failed(**{**api.auth, "ca_cert": str(other)})
+
     def test_nobody_gets_in_by_the_certificate_of_another(self, tmp_path: Path) -> None:
         with kube_api(client_certificate=True) as api:
             user = {"token": api.token, **dict.fromkeys(("client-certificate", "client-key"), api.client_certificate)}
@@ -162,6 +181,12 @@ class TestCredentialPlugin:
         assert not by_list(kubeconfig=plugin.kubeconfig())
         assert plugin.runs == 2
 
+    def test_the_refusal_of_another_token_costs_no_run(self, api: KubeDouble, plugin: CredentialPlugin) -> None:
+        assert not by_list(kubeconfig=plugin.kubeconfig())
+        assert "401" in failed(**{**api.auth, "api_key": "another-token"})
+        assert not by_list(kubeconfig=plugin.kubeconfig())
+        assert plugin.runs == 1
+
     def test_nothing_is_kept_for_ever(self, plugin: CredentialPlugin, monkeypatch: pytest.MonkeyPatch) -> None:
         assert not by_list(kubeconfig=plugin.kubeconfig())
         monkeypatch.setattr(shared_credentials, "LONGEST", 0)
@@ -169,8 +194,9 @@ class TestCredentialPlugin:
         assert plugin.runs == 2
 
     @pytest.mark.parametrize(("token", "told"), [("a-revoked-token", "401"), ("", "gave neither a token")])
-    def test_a_failure_is_not_kept(self, plugin: CredentialPlugin, token: str, told: str) -> None:
+    @pytest.mark.parametrize("way", [by_list, by_port_forward])
+    def test_a_failure_is_not_kept(self, plugin: CredentialPlugin, way: Way, token: str, told: str) -> None:
         plugin.answers(NEVER, token)
-        assert told in failed(kubeconfig=plugin.kubeconfig())
+        assert told in way(kubeconfig=plugin.kubeconfig())
         plugin.answers(NEVER)
         assert not by_list(kubeconfig=plugin.kubeconfig())

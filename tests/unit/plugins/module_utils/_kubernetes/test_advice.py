@@ -18,7 +18,7 @@ NOBODY = "no credentials were sent: give config.api_key, or a kubeconfig with a 
 def connection(host: str = "https://127.0.0.1:6443", authorization: str = "") -> ApiConnection:
     headers = (("authorization", authorization),) if authorization else ()
     return ApiConnection(
-        host, "default", TokenConfiguration(), None, None, headers, tuple(authorization.split(" ")[1:])
+        host, "default", TokenConfiguration(), None, None, headers, tuple(authorization.split(" ")[1:]), None
     )
 
 

@@ -1,0 +1,9 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+minor_changes:
+  - Modules - with ``become`` or on another host they take a second less.
+  - Strategy ``kubernetes`` - the topologies of one process share a connection to each API server, and the token of a credential plugin.
+  - Strategy ``kubernetes`` - a long list of pods takes less time and memory. A kubeconfig with a token is read without the library ``kubernetes``.
+  - Inventory plugin ``nodes`` - reads a file of a thousand topologies in a second less.
