@@ -7,3 +7,5 @@ minor_changes:
   - Strategy ``kubernetes`` - the topologies of one process share a connection to each API server, and the token of a credential plugin.
   - Strategy ``kubernetes`` - a long list of pods takes less time and memory. A kubeconfig with a token is read without the library ``kubernetes``.
   - Inventory plugin ``nodes`` - reads a file of a thousand topologies in a second less.
+bugfixes:
+  - Playbooks - the failure of one topology is no longer printed into the middle of the table. Under AWX, a long table comes in events short enough for the page of the job to show them whole.

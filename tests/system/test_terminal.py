@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
 from typing import Any
@@ -191,3 +192,34 @@ def test_fail_on_changes_the_exit_code_and_the_verdict_stays(ansible: Ansible, t
     table = next(number for number, line in enumerate(lines) if line.startswith("TOPOLOGY"))
     assert [line.split()[1] for line in lines[table + 1 : table + 3]] == ["split", "split"]
     assert "  chat: fail_on: the verdict is split" in lines
+
+
+def test_nothing_comes_between_the_lines_of_the_table_and_the_log_has_no_colours(
+    ansible: Ansible, tmp_path: Path
+) -> None:
+    log = tmp_path / "log"
+    settings = {"ANSIBLE_CALLBACKS_ENABLED": "interjecting", "ANSIBLE_LOG_PATH": str(log)}
+    with beams(2) as nodes:
+        file = _inventory(tmp_path, {"chat": _topology(nodes), "pay": _topology(nodes[:1])})
+        printed = in_terminal(ansible, 200, "ansible-playbook", STATUS, "-i", file, **settings)
+    assert "another host" in printed
+    assert len(set(re.findall(r"\x1b\[([0-9;]+)m(?:chat +split|pay +whole)", printed))) == 2
+    for text in (without_colours(printed), log.read_text()):
+        assert len(re.findall(rf"{HEADINGS}\s+chat +split.*\s+pay +whole", text)) == 1, text
+
+
+def test_awx_gets_a_long_table_in_few_events_and_has_to_cut_none(ansible: Ansible, tmp_path: Path) -> None:
+    names = [f"chat{number}" for number in range(30)]
+    job = tmp_path / "job"
+    job.mkdir()
+    ansible.forks = False
+    with beams(1) as nodes:
+        file = _inventory(tmp_path, dict.fromkeys(names, _topology(nodes)))
+        ansible.run("ansible-runner", "run", str(job), "-p", STATUS, "--inventory", file, ANSIBLE_NOCOLOR="0").ok()
+    events = [json.loads(event.read_text()) for event in job.glob("artifacts/*/job_events/*.json")]
+    parts = [
+        event["stdout"] for event in sorted(events, key=lambda event: event["counter"]) if "1/1" in event["stdout"]
+    ]
+    assert re.findall(r"(chat\d+) +whole", "".join(parts)) == names
+    assert len(parts) <= 3
+    assert max(map(len, parts)) <= 1024

@@ -8,13 +8,13 @@ A task with ``run_once`` would fail all hosts or none. So the task runs on each 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from itertools import groupby
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
-from ansible.utils.color import ANSIBLE_COLOR
+from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._outcome_of_host import Outcome, outcomes
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, reading
@@ -23,6 +23,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words imp
 
 _COLOURS = {BAD: "COLOR_ERROR", WARN: "COLOR_WARN", NOTICE: "COLOR_CHANGED", GOOD: "COLOR_OK"}
 _COLUMNS_OF_A_PIPE = 79
+_SHOWN_BY_AWX = 1024
+"""The characters of a message that the page of a job shows: the default of AWX's EVENT_STDOUT_MAX_BYTES_DISPLAY."""
 
 _SPEC = {
     "topologies": {"type": "list", "elements": "str", "required": True},
@@ -67,21 +69,36 @@ class Showing(ActionBase):
         """The result of the task on the host of one topology."""
         raise NotImplementedError
 
-    def print(self, lines: Iterable[TableLine]) -> None:
+    def print(self, lines: Sequence[TableLine]) -> None:
         """Print the lines, on the standard error where the standard output is for a program.
 
-        Those of one colour are printed at once, since AWX keeps a row of its database for each time.
+        They take as few messages as they can, since Ansible may print another host's result between two messages.
         """
-        is_json = "json" in str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
-        for level, same in groupby(lines, lambda line: line.level):
-            text = "\n".join(line.text for line in same)
-            Display().display(text, color=getattr(C, _COLOURS[level]), stderr=is_json)
+        callback = str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
+        coloured = (stringc(line.text, getattr(C, _COLOURS[line.level])) for line in lines)
+        for message in _messages(coloured, _SHOWN_BY_AWX if callback == "awx_display" else sys.maxsize):
+            Display().display(message, stderr="json" in callback, screen_only=True)
+        Display().display("\n".join(line.text for line in lines), log_only=True)
 
 
 def terminal_width() -> int:
     """The columns of the terminal, 0 where there is none."""
     columns = int(Display().columns or 0)
     return columns if ANSIBLE_COLOR or columns != _COLUMNS_OF_A_PIPE else 0
+
+
+def _messages(lines: Iterable[str], longest: int) -> Iterator[str]:
+    """Whole lines, joined up to that many characters as a terminal gets them."""
+    taken: list[str] = []
+    length = 0
+    for line in lines:
+        if taken and length + len(line) > longest:
+            yield "\n".join(taken)
+            taken, length = [], 0
+        taken.append(line)
+        length += len(f"{line}\r\n")
+    if taken:
+        yield "\n".join(taken)
 
 
 def _reading(one: Outcome) -> TopologyReading:
