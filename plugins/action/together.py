@@ -17,6 +17,7 @@ from ansible.utils.display import Display
 from ansible.vars.hostvars import HostVars, HostVarsVars
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.modules import membership, membership_info
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import load_runs
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events_shown import EventTailer, show
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import (
     isolated,
@@ -41,6 +42,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._together import 
 )
 
 _COMMANDS = {"membership": membership.COMMAND, "membership_info": membership_info.COMMAND}
+
+load_runs()  # else the threads of all topologies would import it at once
 
 
 class ActionModule(ActionBase):

@@ -459,9 +459,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._module import Co
 from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.events_file import EventsFile
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.failing import failing_on
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.pace import pace_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
 
 
 def run_module(request: Request) -> Returned:
@@ -469,6 +466,11 @@ def run_module(request: Request) -> Returned:
 
 
 def _run(request: Request) -> Returned:
+    # The action plugin imports this file for its options, also where the module runs elsewhere.
+    from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
+    from ansible_collections.selfheal.cluster.plugins.module_utils._run.pace import pace_of
+    from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
+
     params = request.params
     topology = topology_of(params)
     pace = pace_of(topology.source, params)

@@ -286,13 +286,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema im
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
 from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.explain import explain
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.failing import failing_on
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import inspect
 
 
 def run_module(request: Request) -> Returned:
+    # The action plugin imports this file for its options, also where the module runs elsewhere.
+    from ansible_collections.selfheal.cluster.plugins.module_utils._run.explain import explain
+    from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
+    from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import inspect
+
     params = request.params
     node = params["node"]
 

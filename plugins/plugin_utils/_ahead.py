@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
+from importlib import import_module
 from typing import Any
 
 from ansible.plugins.loader import lookup_loader, test_loader
@@ -30,10 +31,33 @@ def expect(variables: Mapping[str, Any]) -> None:
     _drivers.add(str(variables.get("topology_driver", DEFAULT_DRIVER)))
 
 
+def load_runs() -> None:
+    """Load what the modules ``membership`` and ``membership_info`` import only when they run."""
+    for name in ("explain", "pace", "runs"):
+        import_module(f"ansible_collections.selfheal.cluster.plugins.module_utils._run.{name}")
+
+
+class LoadsForSecondTask:
+    """The value False for ``BYPASS_HOST_LOOP`` of an action, which has :func:`load_runs` called from its second use on.
+
+    Ansible's main process reads it before each fork, and calls nothing else of an action (ansible-core 2.19 to 2.21).
+    A first task may be the only one, and for another host. Then nothing here needs what takes 0.1 s to load.
+    """
+
+    _was_read = False
+
+    def __get__(self, _action: object, _owner: type) -> bool:
+        if self._was_read:
+            load_runs()
+        self._was_read = True
+        return False
+
+
 def load() -> None:
     """Load all that is expected. What cannot be loaded is for the task to tell."""
     if not _strategies:
         return
+    load_runs()
     # An inventory that no task works on needs none of these.
     from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
     from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies

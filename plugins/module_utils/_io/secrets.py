@@ -9,7 +9,8 @@ a result keeps.
 
 from __future__ import annotations
 
-from typing import Any, Collection, Mapping
+from collections.abc import Collection, Mapping
+from typing import Any
 
 MASK = "********"
 

@@ -81,7 +81,7 @@ def announced_token(body: bytes) -> str:
 def without_bulk(decoded: dict[str, Any]) -> dict[str, Any]:
     """An object of JSON without the lists that nothing here reads, which are most of a pod. As the ``object_hook`` of a
     decoder it keeps them from adding up over a page. A label of such a name is a text, and stays."""
-    if not _BULK.isdisjoint(decoded):
+    if decoded and not _BULK.isdisjoint(decoded):  # managedFields is mostly empty objects
         for key in _BULK:
             if isinstance(decoded.get(key), list):
                 del decoded[key]

@@ -12,7 +12,8 @@ import time
 from contextlib import contextmanager, suppress
 from typing import Any, Callable, Iterator
 
-SIGNALS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.signals import SIGNALS
+
 _AS_ONE = 2.0
 """Seconds in which all signals are one: systemd sends it to each process, and some pass theirs on as another one."""
 

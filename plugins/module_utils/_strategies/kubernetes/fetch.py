@@ -17,7 +17,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listi
     list_all,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import is_label
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watches import watch_lists
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import (
     PageContent,
@@ -144,6 +143,9 @@ def _both(first: str, second: Optional[str]) -> str:
 
 async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_message: Callable[[str], None]) -> None:
     """The watch of the strategy, see :func:`registry.watch`: one in each namespace, of what :func:`discover` lists."""
+    # A discovery alone needs neither this nor asyncio.
+    from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watches import watch_lists
+
     _check(config)
 
     def listings(connection: ApiConnection) -> list[ListRequest]:

@@ -57,12 +57,25 @@ def test_a_static_topology_loads_what_it_needs_and_nothing_else() -> None:
     assert "asyncio" not in discovered.split()
 
 
+def test_a_discovery_in_kubernetes_loads_no_asyncio() -> None:
+    (loaded,) = _run(f"""
+import sys
+import {_OURS}action.nodes_info
+import {_OURS}module_utils._strategies.kubernetes.fetch
+
+print(*sys.modules)
+""")
+    assert "asyncio" not in loaded.split()
+
+
 def test_a_single_run_loads_nothing_of_kubernetes_or_of_loops() -> None:
     (loaded,) = _run(f"""
 import sys
 import {_OURS}action.membership
 from {_OURS}module_utils._drivers.registry import NAMES, class_of
+from {_OURS}plugin_utils._ahead import load_runs
 
+load_runs()
 for name in NAMES:
     class_of(name)
 print(*sys.modules)
