@@ -33,16 +33,16 @@ def findings(quick: bool) -> Iterator[Finding]:
             commands = Commands(Path(directory))
             task = {
                 "selfheal.cluster.membership": {"topology": "chat", **static(nodes)},
-                "register": "result",
                 "failed_when": "result is changed or not result.converged",
-                **_KEYWORDS[work],
             }
+            ping = {"ansible.builtin.ping": {}, "failed_when": "result is changed or not result.ping"}
+            of_both = {"register": "result", **_KEYWORDS[work]}
             inventory = commands.inventory("one")
             plays = {
-                "membership": commands.playbook("ours", task),
-                "ping": commands.playbook("ping", {"ansible.builtin.ping": {}}),
+                "membership": commands.playbook("ours", {**task, **of_both}),
+                "ping": commands.playbook("ping", {**ping, **of_both}),
             }
             rivals = {
                 name: partial(commands.run, "ansible-playbook", "-i", inventory, play) for name, play in plays.items()
             }
-            yield Finding(work, count, in_turn(rivals, 1 if quick else 9), goals={"ping": goal} if goal else {})
+            yield Finding(work, count, in_turn(rivals, 1 if quick else 31), goals={"ping": goal} if goal else {})

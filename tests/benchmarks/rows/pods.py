@@ -16,6 +16,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from tests.benchmarks import wait_calm
 from tests.benchmarks.api import NAMESPACE, Api, api, path_of, pods
 from tests.benchmarks.commands import Commands
 from tests.benchmarks.discover_pods import discovered
@@ -82,9 +83,9 @@ def findings(quick: bool) -> Iterator[Finding]:
             with _cluster(count, server) as (namespace, auth):
                 plays = _plays(commands, namespace, auth)
                 run = ("ansible-playbook", "-i", commands.inventory("one"))
-                seconds = in_turn(
-                    {name: partial(commands.run, *run, play) for name, play in plays.items()}, min(runs, 3)
-                )
+                if not quick:
+                    wait_calm()
+                seconds = in_turn({name: partial(commands.run, *run, play) for name, play in plays.items()}, runs)
                 peaks = {name: [commands.peak(*run, play)] for name, play in plays.items()}
             goals = {_K8S_INFO: 1 / _FASTER} if largest else {}
             yield Finding("Discover pods through Ansible", count, seconds, goals=goals)
