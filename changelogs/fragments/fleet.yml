@@ -8,4 +8,5 @@ minor_changes:
   - Strategy ``kubernetes`` - a long list of pods takes less time and memory. A kubeconfig with a token is read without the library ``kubernetes``.
   - Inventory plugin ``nodes`` - reads a file of a thousand topologies in a second less.
 bugfixes:
-  - Playbooks - the failure of one topology is no longer printed into the middle of the table. Under AWX, a long table comes in events short enough for the page of the job to show them whole.
+  - Playbooks - the failure of one topology is no longer printed into the middle of the table.
+  - Playbooks - under AWX, a long table comes in events short enough for the page of the job to show them whole.
