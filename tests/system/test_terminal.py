@@ -120,6 +120,13 @@ def test_in_a_terminal_the_table_has_colours_and_fits(
     assert any(line.startswith("    ") for line in reasons) == (columns == 80), "it is wrapped where it has to be"
 
 
+def test_a_colour_that_is_set_to_nothing_is_left_out(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(1) as nodes:
+        file = _inventory(tmp_path, {"chat": _topology(nodes)})
+        printed = in_terminal(ansible, 200, "ansible-playbook", STATUS, "-i", file, ANSIBLE_COLOR_OK="")
+    assert re.search(r"^chat +whole", printed, re.MULTILINE), printed
+
+
 def test_who_was_connected_and_pruned_is_named_and_a_failure_is_told_once(ansible: Ansible, tmp_path: Path) -> None:
     config = {"query": "x.test", "node_basename": "x", "nameservers": ["127.0.0.1"], "port": 1}
     silent = {"strategy": "dns", "config": config, "driver_config": {"cookie": COOKIE}}

@@ -75,8 +75,7 @@ class Showing(ActionBase):
         They take as few messages as they can, since Ansible may print another host's result between two messages.
         """
         callback = str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
-        coloured = (stringc(line.text, getattr(C, _COLOURS[line.level])) for line in lines)
-        for message in _messages(coloured, _SHOWN_BY_AWX if callback == "awx_display" else sys.maxsize):
+        for message in _messages(map(_coloured, lines), _SHOWN_BY_AWX if callback == "awx_display" else sys.maxsize):
             Display().display(message, stderr="json" in callback, screen_only=True)
         Display().display("\n".join(line.text for line in lines), log_only=True)
 
@@ -85,6 +84,11 @@ def terminal_width() -> int:
     """The columns of the terminal, 0 where there is none."""
     columns = int(Display().columns or 0)
     return columns if ANSIBLE_COLOR or columns != _COLUMNS_OF_A_PIPE else 0
+
+
+def _coloured(line: TableLine) -> str:
+    colour = getattr(C, _COLOURS[line.level])
+    return str(stringc(line.text, colour)) if colour else line.text
 
 
 def _messages(lines: Iterable[str], longest: int) -> Iterator[str]:
