@@ -14,7 +14,7 @@ from typing import Any
 
 from ansible import constants as C
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import LoadsForSecondTask, load
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import LOADS_FOR_SECOND_TASK, load
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events_shown import EventTailer, show
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import InProcess
 
@@ -24,7 +24,7 @@ load()  # by the main process, which imports an action plugin before it forks
 class ActionModule(InProcess):
     module = "selfheal.cluster.membership"
     command = COMMAND
-    BYPASS_HOST_LOOP: Any = LoadsForSecondTask()
+    BYPASS_HOST_LOOP = LOADS_FOR_SECOND_TASK
 
     def run_module(self, added: Mapping[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         if not self._can_show():

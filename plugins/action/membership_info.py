@@ -5,14 +5,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from ansible_collections.selfheal.cluster.plugins.modules.membership_info import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import LoadsForSecondTask
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import LOADS_FOR_SECOND_TASK
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import InProcess
 
 
 class ActionModule(InProcess):
     module = "selfheal.cluster.membership_info"
     command = COMMAND
-    BYPASS_HOST_LOOP: Any = LoadsForSecondTask()
+    BYPASS_HOST_LOOP = LOADS_FOR_SECOND_TASK

@@ -33,11 +33,11 @@ def expect(variables: Mapping[str, Any]) -> None:
 
 def load_runs() -> None:
     """Load what the modules ``membership`` and ``membership_info`` import only when they run."""
-    for name in ("explain", "pace", "runs"):
-        import_module(f"ansible_collections.selfheal.cluster.plugins.module_utils._run.{name}")
+    for name in ("_config.driver", "_run.explain", "_run.pace", "_run.runs"):
+        import_module(f"ansible_collections.selfheal.cluster.plugins.module_utils.{name}")
 
 
-class LoadsForSecondTask:
+class _LoadsForSecondTask:
     """The value False for ``BYPASS_HOST_LOOP`` of an action, which has :func:`load_runs` called from its second use on.
 
     Ansible's main process reads it before each fork, and calls nothing else of an action (ansible-core 2.19 to 2.21).
@@ -51,6 +51,10 @@ class LoadsForSecondTask:
             load_runs()
         self._was_read = True
         return False
+
+
+LOADS_FOR_SECOND_TASK: Any = _LoadsForSecondTask()
+"""One for all actions, so that their tasks count together."""
 
 
 def load() -> None:

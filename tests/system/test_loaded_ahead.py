@@ -18,16 +18,17 @@ class FilterModule:
 _RUNS = "ansible_collections.selfheal.cluster.plugins.module_utils._run.runs"
 
 
-@pytest.mark.parametrize(("module", "strategy"), [("membership", "linear"), ("membership_info", "free")])
-def test_it_is_loaded_for_the_second_task(ansible: Ansible, module: str, strategy: str) -> None:
+@pytest.mark.parametrize(
+    ("modules", "strategy"),
+    [(("membership_info", "membership"), "linear"), (("membership", "membership_info"), "free")],
+)
+def test_it_is_loaded_for_the_second_task(ansible: Ansible, modules: tuple[str, str], strategy: str) -> None:
     ansible.forks = False
     (ansible.home / "filter_plugins").mkdir()
     (ansible.home / "filter_plugins" / "is_loaded.py").write_text(_FILTER)
     options = {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": "never sent"}}
-    tasks = [
-        {f"selfheal.cluster.{module}": options},
-        {"ansible.builtin.debug": {"msg": f"{{{{ '{_RUNS}' | is_loaded }}}}"}},
-    ]
-    play = {"hosts": "localhost", "gather_facts": False, "strategy": strategy, "tasks": tasks * 2}
+    look = {"ansible.builtin.debug": {"msg": f"{{{{ '{_RUNS}' | is_loaded }}}}"}}
+    tasks = [task for module in modules for task in ({f"selfheal.cluster.{module}": options}, look)]
+    play = {"hosts": "localhost", "gather_facts": False, "strategy": strategy, "tasks": tasks}
     results = ansible.playbook([play]).ok().results
     assert [line["result"]["msg"] for line in results[1::2]] == [False, True]

@@ -86,6 +86,25 @@ print(*sys.modules)
     ]
 
 
+def test_a_fork_has_nothing_left_to_load_for_a_run(tmp_path: Path) -> None:
+    script = f"""
+import sys
+from {_OURS}action.membership import COMMAND as converge
+from {_OURS}action.membership_info import COMMAND as inspect
+from {_OURS}plugin_utils import _ahead, _in_process
+
+_ahead.expect(dict(topology_strategy="static"))
+_ahead.load()
+before = set(sys.modules)
+options = dict(strategy="static", config=dict(nodes=[]), driver_config=dict(cookie="never sent"), memory=sys.argv[1])
+for command in (converge, inspect):
+    print(command.run(_in_process.request_of(options, command.spec, False)).values["verdict"])
+print(*sys.modules.keys() - before)
+"""
+    *verdicts, loaded = _run(script, str(tmp_path))
+    assert (verdicts, _ours(loaded)) == (["empty", "empty"], set())
+
+
 _AHEAD = """
 import sys
 from pathlib import Path
