@@ -3,10 +3,11 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
-  - Modules - with ``become`` or on another host they take a second less.
+  - Modules - with ``become`` or on another host they take a second less. The code of other drivers is not sent along.
   - Strategy ``kubernetes`` - the topologies of one process share a connection to each API server, and the token of a credential plugin.
   - Strategy ``kubernetes`` - a long list of pods takes less time and memory. A kubeconfig with a token is read without the library ``kubernetes``.
   - Inventory plugin ``nodes`` - reads a file of a thousand topologies in a second less.
 bugfixes:
+  - Playbooks - a colour that is set to nothing, such as ``ANSIBLE_COLOR_OK=``, no longer fails the table.
   - Playbooks - the failure of one topology is no longer printed into the middle of the table.
   - Playbooks - under AWX, a long table comes in events short enough for the page of the job to show them whole.

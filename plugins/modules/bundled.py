@@ -67,7 +67,10 @@ def main() -> None:
     other = import_module(given["module"])
     gc.freeze()
     gc.enable()
-    other.main()
+    try:
+        other.main()
+    finally:
+        gc.freeze()  # the run has loaded the core since
 
 
 if __name__ == "__main__":
