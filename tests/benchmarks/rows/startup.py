@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,6 +18,14 @@ _SAME = "the same hosts in static YAML"
 _PLAIN = "as many hosts without a variable"
 _BY_NAME = "selfheal.cluster.nodes alone"
 """Else Ansible's plugin ``auto`` parses the whole file first, to find the name of ours."""
+_FLOOR = "a plugin that reads nothing"
+_READS_NOTHING = """from ansible.plugins.inventory import BaseInventoryPlugin
+
+class InventoryModule(BaseInventoryPlugin):
+    def parse(self, inventory, loader, path, cache=True):
+        for number in range({count}):
+            inventory.add_host(f"chat{{number}}")
+"""
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -45,11 +53,20 @@ def findings(quick: bool) -> Iterator[Finding]:
             _PLAIN: commands.inventory("plain", {f"chat{number}": {} for number in range(count)}),
             _SAME: commands.write("same.yml", commands.run("ansible-inventory", "-i", ours, "--list", "--yaml")),
         }
-        lists = {
+        lists: dict[str, Callable[..., str]] = {
             name: partial(commands.run, "ansible-inventory", "-i", path, "--list") for name, path in sources.items()
         }
         lists[_BY_NAME] = partial(lists["selfheal.cluster.nodes"], ANSIBLE_INVENTORY_ENABLED="selfheal.cluster.nodes")
+        lists[_FLOOR] = _floor(commands, ours, count)
         seconds = in_turn(lists, runs)
         by_name = {_BY_NAME: seconds.pop(_BY_NAME), _PLAIN: seconds[_PLAIN]}
         yield Finding("Inventory without discovery", count, seconds, goals={_SAME: 2})
         yield Finding("Inventory without discovery, enabled by name", count, by_name, goals={_PLAIN: 2})
+
+
+def _floor(commands: Commands, ours: Path, count: int) -> Callable[[], str]:
+    """What Ansible takes for the same file by default, whatever its plugin does."""
+    commands.write("nothing.py", _READS_NOTHING.format(count=count))
+    file = commands.write("nothing.yml", ours.read_text().replace("selfheal.cluster.nodes", "nothing"))
+    settings = {"ANSIBLE_INVENTORY_PLUGINS": str(commands.home), "ANSIBLE_INVENTORY_UNPARSED_FAILED": "true"}
+    return partial(commands.run, "ansible-inventory", "-i", file, "--list", **settings)
