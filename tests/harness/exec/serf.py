@@ -106,9 +106,13 @@ def agents(count: int) -> Iterator[list[Agent]]:
 
 
 def join(nodes: Sequence[Agent]) -> None:
-    """Make one cluster of them."""
-    for node in nodes[1:]:
-        nodes[0].serf("join", f"{node.address}:7946")
+    """Make one cluster of them, in which each has met each.
+
+    Gossip alone passed over an agent in 5 of 500 clusters of five, and the next exchange of whole lists came 33 to 45
+    seconds later (Serf 0.9.4). A join is such an exchange.
+    """
+    for met, node in enumerate(nodes[1:], start=1):
+        node.serf("join", *(f"{other.address}:7946" for other in nodes[:met]))
     wait_until(lambda: is_whole(nodes), 20, "one cluster")
 
 
