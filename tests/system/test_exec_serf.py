@@ -161,15 +161,16 @@ def test_what_the_commands_of_serf_do_not_say() -> None:
             heal([lone], list_nodes=filtered)
 
 
-def test_an_agent_that_hangs_costs_a_time_out_of_each_phase_and_its_own_view() -> None:
+def test_agents_that_hang_cost_a_time_out_of_each_phase_and_their_own_views() -> None:
     with agents(6) as nodes:
-        *staying, frozen = nodes
-        frozen.freeze()
-        with within(2 * 4):  # it is asked what it sees, and to be joined
+        # Gossip might pass over a third one that answers, which costs a second round with its time-outs.
+        staying, frozen = nodes[:2], nodes[2:]
+        for node in frozen:
+            node.freeze()
+        with within(2 * 4):  # they are asked what they see, and to be joined
             result = heal(nodes, driver_config={"timeout": 4})
-        frozen.thaw()
         assert is_whole(staying)
-        assert result["unreachable_nodes"] == {frozen.name: "list_nodes (serf) did not end within 4 s"}
+        assert result["unreachable_nodes"] == {node.name: "list_nodes (serf) did not end within 4 s" for node in frozen}
 
 
 def test_names_that_the_cluster_does_not_use_change_nothing() -> None:

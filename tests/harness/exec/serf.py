@@ -77,9 +77,6 @@ class Agent:
         self.process.send_signal(signal.SIGSTOP)
         wait_frozen(self.process.pid)
 
-    def thaw(self) -> None:
-        self.process.send_signal(signal.SIGCONT)
-
     def kill(self) -> None:
         """SIGKILL, and wait until it is gone."""
         self.process.kill()
@@ -123,8 +120,8 @@ def is_whole(nodes: Sequence[Agent]) -> bool:
 
 
 def wait_failed(gone: Agent, observers: Sequence[Agent]) -> None:
-    """Until all observers report it failed."""
-    wait_until(lambda: all(node.members()[gone.name] == "failed" for node in observers), 40, f"{gone.name} to fail")
+    """Until all observers report it failed. One that gossip passes over finds out by itself, in half a minute or so."""
+    wait_until(lambda: all(node.members()[gone.name] == "failed" for node in observers), 90, f"{gone.name} to fail")
 
 
 def documented() -> dict[str, Any]:
