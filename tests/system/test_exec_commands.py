@@ -89,6 +89,20 @@ def test_what_a_hanging_command_has_started_is_killed_too(files: Files) -> None:
         wait_until(partial(_has_ended, int(pid)), SOON, "the command's child to end")
 
 
+def test_a_command_that_dies_at_once_is_killed_without_a_warning_of_asyncio(
+    files: Files, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    kill_group = os.killpg
+
+    def kill_at_once(pid: int, number: int) -> None:
+        kill_group(pid, number)
+        wait_until(partial(_has_ended, pid), SOON, "the command to end")
+
+    monkeypatch.setattr(os, "killpg", kill_at_once)
+    assert "did not end" in reason(files, "exec sleep 60", driver_config={"timeout": 1})
+    assert caplog.messages == []
+
+
 def test_no_answer_from_anybody_is_an_error(files: Files) -> None:
     with pytest.raises(RoundError, match="none of the 4 desired nodes answered, so nothing was changed"):
         files.heal(list_nodes=["false"])

@@ -104,8 +104,11 @@ class _RunningCommand(asyncio.SubprocessProtocol):
         if self._open or not self._gone.done():
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(self._transport.get_pid(), signal.SIGKILL)
-        self._transport.close()
-        await asyncio.wait([self._gone], timeout=_END)
+        try:
+            await asyncio.wait([self._gone], timeout=_END)
+        finally:
+            # Any earlier it would collect the exit status that asyncio waits for, and asyncio would warn of that.
+            self._transport.close()
 
     def _too_much(self) -> bool:
         return len(self.output) > MOST_OUTPUT
