@@ -12,6 +12,7 @@ from __future__ import annotations
 import asyncio
 import hashlib
 import os
+import socket
 import struct
 import subprocess
 import sys
@@ -46,7 +47,12 @@ def address(number: int) -> str:
 @contextmanager
 def simulated() -> Iterator[int]:
     """The port on which all of them listen."""
-    process = subprocess.Popen([sys.executable, "-m", __name__], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    process = subprocess.Popen(
+        [sys.executable, "-m", __name__],
+        env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)},
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    )
     try:
         yield int(pipe(process.stdout).readline())
     finally:
@@ -100,7 +106,10 @@ def _answer_to(frame: bytes) -> bytes:
 
 async def _serve() -> None:
     loop = asyncio.get_running_loop()
-    server = await loop.create_server(_Member, "0.0.0.0", 0, backlog=_BACKLOG)  # noqa: S104
+    listening = socket.socket()
+    listening.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"lo")
+    listening.bind(("0.0.0.0", 0))  # noqa: S104
+    server = await loop.create_server(_Member, sock=listening, backlog=_BACKLOG)
     print(server.sockets[0].getsockname()[1], flush=True)
     await loop.run_in_executor(None, os.read, 0, 1)
 
