@@ -267,9 +267,9 @@ class Absence:
 
     ``missing``: the members that the last look lacked -> seconds that count of those for which each has been missing.
     ``samples``: why the source proves no absence, empty if it does. ``off``: the same members -> seconds since the
-    first look that lacked each. ``claimed``: the nodes that another topology of the same cluster lists -> its name.
-    ``known``: the ids of members of a table -> the names by which the source listed them. ``clock``: makes a time in
-    words of the seconds since then; None if later runs will know nothing of these looks.
+    first look that lacked each. ``claimed``: the nodes that another topology of the same cluster lists -> its name,
+    empty where any may. ``known``: the ids of members of a table -> the names by which the source listed them.
+    ``clock``: makes a time in words of the seconds since then; None if later runs will know nothing of these looks.
     """
 
     missing: Mapping[str, float] = field(default_factory=dict)

@@ -107,15 +107,19 @@ def _refused_by_source(
     if discovery.status != COMPLETE:
         return _refuse(name, "partial", f"the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
     if listed_as in absence.claimed:
-        return _refuse(
-            name,
-            "claimed",
-            f"topology {absence.claimed[listed_as]!r} lists it and sees the same members: give each topology a "
-            "policy.scope of its own, or make one topology of both",
-        )
+        return _refuse(name, "claimed", _claimed_by(absence.claimed[listed_as]))
     if listed_as in discovery.still_running:
         return _refuse(name, "still_running", "the source's list lacks it, and its pod runs or waits to start")
     return None
+
+
+def _claimed_by(topology: str) -> str:
+    if not topology:
+        return "another topology may list it, and the memory could not be read: a later run looks again"
+    return (
+        f"topology {topology!r} lists it and sees the same members: give each topology a policy.scope of its own, or "
+        "make one topology of both"
+    )
 
 
 def _refused_alone(

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 from typing import AbstractSet, Iterator, Mapping, NamedTuple, Optional
@@ -31,10 +32,15 @@ _UNREADABLE = (
     "memory: the file in {} is damaged, or of a newer selfheal.cluster. For a day, or until its topology has a run "
     "that mends it, no node that it may list is pruned. If there is no such topology any more, remove that folder"
 )
+_PASSING = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.ESTALE)
+"""Errors that may come between two steps of a run, and that do not mean that there is no memory."""
 
 
 class Claim(NamedTuple):
-    """A node that another topology claims. ``problem``: what users have to know of that topology's file."""
+    """A node that another topology claims.
+
+    ``topology``: empty where any may. ``problem``: what users have to know of that topology's file.
+    """
 
     node: str
     topology: str
@@ -73,10 +79,13 @@ def claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now:
     :param members: all that are in the cluster.
     """
     wanted = [json.dumps(name).encode() for name in names]
+    of_all = os.path.dirname(folder)
     try:
-        with os.scandir(os.path.dirname(folder)) as entries:
+        with os.scandir(of_all) as entries:
             places = [entry.path for entry in entries if entry.path != folder]
-    except OSError:  # which the last look has told
+    except OSError as error:
+        if error.errno in _PASSING:  # the last look has told any other one
+            yield from (Claim(name, "", f"memory: {of_all} cannot be listed: {error.strerror}") for name in names)
         return
     own: Optional[Remembered] = None
     for place in places:

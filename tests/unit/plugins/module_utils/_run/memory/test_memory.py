@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import errno
 import json
+import os
 import time
 from collections.abc import Mapping
 from dataclasses import replace
@@ -347,6 +349,21 @@ def test_the_claims_of_another_topology_outlive_its_file_for_a_day(tmp_path: Pat
     one.clock.passes(86400 + 60)
     assert pruned(one.converge(names(1, 2, 3))) == sorted(names(4, 5))
     assert "is damaged" not in " ".join(one.warnings)
+
+
+@pytest.mark.parametrize("number", [errno.EMFILE, errno.ENOMEM, errno.EIO], ids=errno.errorcode.get)
+def test_nobody_is_pruned_while_the_other_topologies_cannot_be_listed(tmp_path: Path, monkeypatch, number) -> None:
+    def refuse(_path: str) -> None:
+        raise OSError(number, os.strerror(number))
+
+    one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
+    Runs(tmp_path, one.cluster, one.clock, topology="web").inspect(names(1, 5))
+    with monkeypatch.context() as patched:
+        patched.setattr(os, "scandir", refuse)
+        result = one.converge(names(1, 2, 3))
+    assert refusals(result) == {name(4): "claimed", name(5): "claimed"}
+    assert f"cannot be listed: {os.strerror(number)}" in " ".join(one.warnings)
+    assert pruned(one.converge(names(1, 2, 3))) == [name(4)]
 
 
 def test_two_inventories_with_a_topology_of_one_name_do_not_age_each_others_absences(tmp_path: Path) -> None:
