@@ -8,6 +8,8 @@ minor_changes:
   - Strategy ``kubernetes`` - a long list of pods takes less time and memory. A kubeconfig with a token is read without the library ``kubernetes``.
   - Inventory plugin ``nodes`` - reads a file of a thousand topologies in a second less.
 bugfixes:
+  - Playbooks - a fleet with more members than the process may have open files no longer reports healthy members as unreachable.
+  - Memory - a node that another topology lists is no longer pruned when the folder of the memory cannot be listed for a moment.
   - Playbooks - a colour that is set to nothing, such as ``ANSIBLE_COLOR_OK=``, no longer fails the table.
   - Playbooks - the failure of one topology is no longer printed into the middle of the table.
   - Playbooks - under AWX, a long table comes in events short enough for the page of the job to show them whole.

@@ -8,6 +8,7 @@ What waits for one that hangs is its own thread. So each has its own verdict, fa
 
 from __future__ import annotations
 
+import errno
 import os
 import re
 import resource
@@ -33,9 +34,13 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import
 _AT_ONCE = 100
 """The most single runs side by side. Loops have to run all at once."""
 _FILES = 65536
+_FILES_OF_ONE = 32
+"""The open files that are counted for a single run: one for each member, and a few for its event loop and memory."""
 _EVERY = 0.5
-_NO_ROOM = ("can't start new thread", "unexpected MemoryError")
-"""How a run fails where the system allows its process no more."""
+_NO_ROOM = ("can't start new thread", "unexpected MemoryError", os.strerror(errno.EMFILE))
+"""What a run says where the system allows its process no more."""
+_TROUBLE = ("msg", "reasons", "unreachable_nodes", "warnings")
+"""The parts of a result that say what did not work."""
 _TASKS = re.compile("topology_(facts|.+_tasks)")
 FILE_OF = {
     "joined": "on_join",
@@ -148,14 +153,14 @@ def arguments_of(host: str, variables: Mapping[str, Any], spec: Mapping[str, Any
 def run_together(command: Command, requests: Mapping[str, Request], hand_over: HandOver) -> None:
     """Run the command for each request, side by side.
 
-    :param hand_over: takes what the module would have returned. It gets nothing for a single run that lacked a thread
-        or memory: it needs a process of its own.
+    :param hand_over: takes what the module would have returned. It gets nothing for a single run that lacked a thread,
+        memory or open files: it needs a process of its own.
     """
     worker = parent_process()
     all_at_once = any(request.params.get("duration") for request in requests.values())
-    workers = len(requests) if all_at_once else _AT_ONCE
+    files = _allow_files()
+    workers = len(requests) if all_at_once else max(1, min(_AT_ONCE, files // _FILES_OF_ONE))
     at_first, later = list(requests.items())[:workers], deque(list(requests.items())[workers:])
-    _allow_files()
     with sharing(), _shared_watches(all_at_once), ending_threads() as is_over:
 
         def one(name: str, request: Request) -> None:
@@ -165,7 +170,7 @@ def run_together(command: Command, requests: Mapping[str, Request], hand_over: H
                 hand_over(name, result_of_loop(command, request, is_over))
             else:
                 result = result_of(command, request)
-                if not any(sign in result.get("msg", "") for sign in _NO_ROOM):
+                if not _lacked_room(result):
                     hand_over(name, result)
 
         def one_after_the_other(name: str, request: Request) -> None:
@@ -185,6 +190,12 @@ def run_together(command: Command, requests: Mapping[str, Request], hand_over: H
             else:
                 threads.append(thread)
         _wait_for(threads, worker.pid if worker else os.getppid())
+
+
+def _lacked_room(result: Mapping[str, Any]) -> bool:
+    """Whether a run has to be made again. One that changed something and did not fail has events to tell instead."""
+    parts = ("msg",) if result.get("changed") else _TROUBLE
+    return any(sign in str(result.get(part)) for part in parts for sign in _NO_ROOM)
 
 
 def _refuse_loop(name: str, request: Request, problem: str, hand_over: HandOver) -> None:
@@ -213,11 +224,15 @@ def _shared_watches(is_needed: bool) -> AbstractContextManager[None]:
     return shared_watches()
 
 
-def _allow_files() -> None:
-    """Each member that is asked takes an open file, and many systems allow 1,024 unless told."""
+def _allow_files() -> int:
+    """Each member that is asked takes an open file, and many systems allow 1,024 unless told.
+
+    :returns: how many this process may have now.
+    """
     with suppress(OSError, ValueError):
         _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, _FILES) if hard > 0 else _FILES, hard))
+    return resource.getrlimit(resource.RLIMIT_NOFILE)[0]
 
 
 def diffs_of(results: Mapping[str, Mapping[str, Any]]) -> list[dict[str, Any]]:

@@ -16,9 +16,10 @@ import pytest
 import yaml
 
 from tests.harness.ansible.background import run_playbook
-from tests.harness.ansible.command import Ansible
+from tests.harness.ansible.command import TOGETHER, Ansible
 from tests.harness.dns.faults import faulty_nameserver, silence
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole
+from tests.harness.erlang.simulated import address, simulated
 from tests.harness.kubernetes.credential_plugin import CredentialPlugin
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.kubernetes.watching import params_of, requests
@@ -183,6 +184,21 @@ def test_whoever_kills_the_runs_takes_no_result_along(ansible: Ansible, tmp_path
         )
         assert "web was told" in output
         assert ">hanging<" in page.read_text()
+
+
+def test_a_fleet_with_more_members_than_open_files_is_whole(ansible: Ansible, tmp_path: Path) -> None:
+    ansible.prefix = ("prlimit", "--nofile=128")
+    with simulated() as port:
+        fleet = {
+            f"chat{number}": {
+                "strategy": "static",
+                "config": {"nodes": [f"app@{address(number * 10 + member)}" for member in range(1, 11)]},
+                "driver_config": {"cookie": COOKIE, "port": port},
+            }
+            for number in range(40)
+        }
+        run = ansible.playbook(CONVERGE, "-i", str(inventory(tmp_path, **fleet))).ok()
+    assert {run.of(name, TOGETHER)["verdict"] for name in fleet} == {"whole"}
 
 
 @pytest.mark.parametrize("whom", ["playbook", "worker"])

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 import os
 import signal
 import threading
@@ -95,6 +96,23 @@ def test_who_lacks_a_thread_gets_no_result_and_the_others_theirs(monkeypatch: py
     requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "inner", "web")}
     _together.run_together(Command({}, run), requests, results.__setitem__)
     assert results == {"chat": {"verdict": "whole"}}
+
+
+def test_who_lacks_open_files_gets_no_result_unless_it_has_changes_to_tell() -> None:
+    lack = os.strerror(errno.EMFILE)
+    found: dict[str, dict[str, Any]] = {
+        "member": {"unreachable_nodes": {"app@a": f"takes no connection: {lack}"}},
+        "source": {"reasons": [f"DNS query a.test: {lack}"]},
+        "memory": {"warnings": [f"memory: state.json cannot be read: {lack}"]},
+        "failed": {"changed": True, "failed": True, "msg": f"unexpected OSError: {lack}"},
+        "pruned": {"changed": True, "unreachable_nodes": {"app@a": f"takes no connection: {lack}"}},
+        "dead": {"unreachable_nodes": {"app@a": "takes no connection: Connection refused"}},
+    }
+    command = Command({}, lambda request: Returned(found[request.params["topology"]]))
+    results: dict[str, Any] = {}
+    requests = {name: Request({"topology": name}, False, set()) for name in found}
+    _together.run_together(command, requests, results.__setitem__)
+    assert set(results) == {"pruned", "dead"}
 
 
 def test_a_loop_that_lacks_a_thread_is_told_at_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
