@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.shown imp
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.stats import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.story import stories
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import status_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import RUN_FAILED, status_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.writing import FILES_SPEC, write_files
 
 
@@ -36,9 +36,7 @@ class ActionModule(Showing):
 
     def ending(self, reading: TopologyReading, options: Mapping[str, Any]) -> Mapping[str, Any]:
         if reading.failure:
-            return {
-                "failed": True,
-                "shown": True,
-                "msg": f"topology {reading.topology!r}: {status_of(reading).label}, and the run failed",
-            }
+            status = status_of(reading)
+            found = "" if status == RUN_FAILED else f"{status.label}, and "
+            return {"failed": True, "shown": True, "msg": f"topology {reading.topology!r}: {found}the run failed"}
         return {}

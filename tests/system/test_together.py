@@ -182,6 +182,7 @@ def test_whoever_kills_the_runs_takes_no_result_along(ansible: Ansible, tmp_path
         assert (
             "hanging: SIGKILL ended the process of all runs before this one was over; running again is safe" in output
         )
+        assert "topology 'hanging': the run failed" in output
         assert "web was told" in output
         assert ">hanging<" in page.read_text()
 
