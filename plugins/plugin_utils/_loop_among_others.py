@@ -40,10 +40,10 @@ def result_of_loop(command: Command, request: Request, is_over: Callable[[], boo
         began = time.monotonic()
         again = request._replace(params={**params, "duration": max(end - began, _SHORTEST)})
         result = _both(earlier, result_of(command, again))
-        if not result.get("failed") or is_over() or time.monotonic() >= end:
+        if not result.get("failed") or is_over() or (time.monotonic() >= end and not earlier):
             return result
         pace = _pace_of(request)
-        due = began + retries.pause(False, pace.pause(None)) if pace else end
+        due = max(time.monotonic(), began + retries.pause(False, pace.pause(None))) if pace else end
         if due >= end or result["msg"] != earlier.get("msg"):
             tell_failure(request.params["events_file"], request.params["topology"], result["msg"], is_final=due >= end)
         while time.monotonic() < due < end and not is_over():

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -21,10 +20,24 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process impor
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._loop_among_others import result_of_loop
 
 
+class _Clock:
+    """In the place of the module ``time``. ``late``: the seconds by which each sleep is too long."""
+
+    now = late = 0.0
+
+    def monotonic(self) -> float:
+        return self.now
+
+    def sleep(self, seconds: float) -> None:
+        self.now += seconds + self.late
+
+
 @pytest.fixture(autouse=True)
-def _at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_loop_among_others, "_EVERY", 0.01)
-    monkeypatch.setattr(Retries, "pause", lambda *_arguments: 0.05)
+def clock(monkeypatch: pytest.MonkeyPatch) -> _Clock:
+    virtual = _Clock()
+    monkeypatch.setattr(_loop_among_others, "time", virtual)
+    monkeypatch.setattr(Retries, "pause", lambda *_arguments: 1.0)
+    return virtual
 
 
 def _request(events: Path, **options: Any) -> Request:
@@ -62,13 +75,14 @@ def test_it_begins_again_and_keeps_what_was_done(tmp_path: Path) -> None:
     assert "no kubeconfig; it is tried again" in (tmp_path / "events").read_text()
 
 
-def test_it_is_told_once_until_its_time_is_over(tmp_path: Path) -> None:
+@pytest.mark.parametrize("late", [0, 3], ids=["no time for another try", "the last try is late"])
+def test_it_is_told_once_until_its_time_is_over(tmp_path: Path, clock: _Clock, late: float) -> None:
+    clock.late = late
     seen: list[Any] = []
     failures = ({"msg": "no cookie"} for _try in iter(int, 1))
-    began = time.monotonic()
-    result = result_of_loop(_failing(failures, seen), _request(tmp_path / "events", duration=0.5), lambda: False)
+    result = result_of_loop(_failing(failures, seen), _request(tmp_path / "events", duration=10), lambda: False)
     assert result["msg"].endswith("no cookie")
-    assert 0.4 < time.monotonic() - began < 20
+    assert 9 <= clock.now < 11
     assert min(params["duration"] for params in seen) > 0
     first, last = (tmp_path / "events").read_text().splitlines()
     assert "it is tried again" in first
