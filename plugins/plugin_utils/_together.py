@@ -193,9 +193,8 @@ def run_together(command: Command, requests: Mapping[str, Request], hand_over: H
 
 
 def _lacked_room(result: Mapping[str, Any]) -> bool:
-    """Whether a run has to be made again. One that changed something and did not fail has events to tell instead."""
-    parts = ("msg",) if result.get("changed") else _TROUBLE
-    return any(sign in str(result.get(part)) for part in parts for sign in _NO_ROOM)
+    """Whether a run has to be made again. One that changed something has events that a second one would lack."""
+    return not result.get("changed") and any(sign in str(result.get(part)) for part in _TROUBLE for sign in _NO_ROOM)
 
 
 def _refuse_loop(name: str, request: Request, problem: str, hand_over: HandOver) -> None:

@@ -104,8 +104,8 @@ def test_who_lacks_open_files_gets_no_result_unless_it_has_changes_to_tell() -> 
         "member": {"unreachable_nodes": {"app@a": f"takes no connection: {lack}"}},
         "source": {"reasons": [f"DNS query a.test: {lack}"]},
         "memory": {"warnings": [f"memory: state.json cannot be read: {lack}"]},
-        "failed": {"changed": True, "failed": True, "msg": f"unexpected OSError: {lack}"},
-        "pruned": {"changed": True, "unreachable_nodes": {"app@a": f"takes no connection: {lack}"}},
+        "failed": {"failed": True, "msg": f"unexpected OSError: {lack}"},
+        "pruned": {"changed": True, "failed": True, "msg": f"app@a takes no connection: {lack}"},
         "dead": {"unreachable_nodes": {"app@a": "takes no connection: Connection refused"}},
     }
     command = Command({}, lambda request: Returned(found[request.params["topology"]]))
