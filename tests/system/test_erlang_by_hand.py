@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import combinations
 
 import pytest
 
@@ -43,9 +44,15 @@ def test_two_halves_are_healed_and_nobody_loses_a_link(six: list[Beam]) -> None:
 
 
 def test_a_link_that_is_missing_alone_is_made(six: list[Beam]) -> None:
+    """On a busy machine ``global`` may never finish with links that are made by hand too fast under ``once``. Under
+    ``never`` it may not finish while a link is missing, so nothing is waited for there (OTP 25)."""
     _part(six)
-    for number, node in enumerate(six):
-        node.connect(*(other for other in six[number + 1 :] if {node, other} != {six[1], six[2]}))
+    is_once = six[0].eval("application:get_env(kernel, dist_auto_connect)") == "{ok,once}"
+    for node, other in combinations(six, 2):
+        if {node, other} != {six[1], six[2]}:
+            node.connect(other)
+            if is_once:
+                wait_until(lambda: all(one.steady() for one in six), 30, "global to be synchronised")
     assert heal(six)["converged"]
     assert is_whole(six)
 
