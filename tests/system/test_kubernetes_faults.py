@@ -11,6 +11,7 @@ import gzip
 import json
 import re
 import socket
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -79,6 +80,20 @@ def test_too_many_requests_are_not_answered_with_more(api: KubeDouble) -> None:
         reason = failure(api)
         assert "asks to wait 30 s" in reason
     assert len(api.requests) == 2
+
+
+@pytest.mark.parametrize("code", [429, 503])
+def test_request_is_repeated_after_retry_after(api: KubeDouble, code: int) -> None:
+    api.fail(code, headers={"Retry-After": "1"}, times=1)
+    began = time.monotonic()
+    assert ask(api).status == "complete"
+    assert time.monotonic() - began >= 1
+
+
+def test_retries_are_limited(api: KubeDouble) -> None:
+    api.fail(429, headers={"Retry-After": "0"})
+    assert " answered 429: " in failure(api)
+    assert len(api.requests) == 1 + listing.MAX_RETRIES + 1  # and that of the healed discovery
 
 
 def test_a_redirect_is_not_followed(api: KubeDouble) -> None:

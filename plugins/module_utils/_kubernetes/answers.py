@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Any, Mapping
+from typing import Any, Mapping, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
@@ -48,6 +48,13 @@ def requested_delay(headers: Mapping[str, str]) -> float:
     """The seconds that a server asks to wait, up to LONGEST_DELAY; 0 where it asks for none, or gives a date."""
     text = headers.get("Retry-After") or ""
     return min(float(text), LONGEST_DELAY) if _SECONDS.fullmatch(text) else 0.0
+
+
+def retry_delay(status: int, headers: Mapping[str, str]) -> Optional[float]:
+    """Return the seconds after which to repeat a request: for a 429 or a 5xx with ``Retry-After``, otherwise None."""
+    if (status == 429 or status >= 500) and _SECONDS.fullmatch(headers.get("Retry-After") or ""):
+        return requested_delay(headers)
+    return None
 
 
 def root_of(error: BaseException) -> BaseException:

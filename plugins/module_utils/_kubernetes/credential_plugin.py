@@ -29,6 +29,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
     MalformedError,
     text_in,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kuberc import why_not_allowed
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import (
     Credentials,
     shared_credentials,
@@ -81,6 +82,8 @@ def credentials_of(whose: str, settings: Any, cluster: Mapping[str, Any]) -> dic
         return _credentials(argv[0], output, version, _secrets(environment, argv[1:]))
 
     try:
+        if refusal := why_not_allowed(argv[0]):
+            raise _CredentialPluginError(refusal)
         if text_in(settings, "interactiveMode", what) == "Always":
             raise _CredentialPluginError("it needs a terminal (interactiveMode: Always), and there is none")
         return shared_credentials(repr((argv, own, info, cluster.get("server"))), run).user

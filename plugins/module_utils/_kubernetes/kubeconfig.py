@@ -112,15 +112,20 @@ def _proxy(cluster: Mapping[str, Any]) -> str:
 
 
 def _signed_in(chosen: Chosen, whose: str) -> dict[str, Any]:
-    """The user with the token of its file, or else with the credentials of its plugin, as kubectl chooses."""
+    """Return the user with its token. Like kubectl, run its credential plugin only if it has no other credentials."""
     user = dict(chosen.user)
     token = _token(user, whose)
     plugin = user.pop("exec", None)
     if token:
         user["token"] = token
-    elif plugin:
+    elif plugin and not _has_credentials(user):
         user.update(credentials_of(whose, plugin, chosen.cluster))
     return user
+
+
+def _has_credentials(user: Mapping[str, Any]) -> bool:
+    has_certificate = all(user.get(key) or user.get(f"{key}-data") for key in ("client-certificate", "client-key"))
+    return has_certificate or bool(user.get("username"))
 
 
 def _token(user: dict[str, Any], whose: str) -> str:
@@ -129,7 +134,7 @@ def _token(user: dict[str, Any], whose: str) -> str:
     if not path:
         return token
     try:
-        with open(path, encoding="utf-8") as file:
+        with open(path, encoding="utf-8-sig") as file:
             return file.read().strip() or token
     except (OSError, UnicodeError) as error:
         if token:

@@ -132,7 +132,7 @@ def _files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
 def _file(path: str, content: bytes) -> _KubeconfigFile:
     if len(content) > _MAX_BYTES:
         raise MalformedError(f"it is larger than {_MAX_BYTES >> 20} MiB")
-    data = _yaml(content)
+    data = yaml_of(content)
     if data is None:
         data = {}
     if not isinstance(data, dict):
@@ -146,7 +146,8 @@ def _file(path: str, content: bytes) -> _KubeconfigFile:
     )
 
 
-def _yaml(content: bytes) -> Any:
+def yaml_of(content: bytes) -> Any:
+    """Parse YAML. The error, a :class:`MalformedError`, quotes nothing of the content."""
     try:
         import yaml
     except ImportError:

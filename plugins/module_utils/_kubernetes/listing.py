@@ -12,7 +12,7 @@ import contextlib
 import json
 import time
 from concurrent.futures import Future
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
 from urllib.parse import urlencode
@@ -32,6 +32,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.advic
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.answers import (
     message_of,
     requested_delay,
+    retry_delay,
     root_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
@@ -51,9 +52,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.share
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
 MAX_RESTARTS = 3
+MAX_RETRIES = 10
 _CHUNK = 1024 * 1024
 _ERROR_BYTES = 64 * 1024
 _GONE = 410
+_LEAST_TIMEOUT = 0.1
 _SILENCE = 0.2
 """The share of the time-out after which a connection that has rested counts as dropped."""
 
@@ -178,6 +181,22 @@ def _list_all(
 
 
 def _get(connection: ApiConnection, listing: ListRequest, over: ListConnection, path: str, budget: int) -> ApiAnswer:
+    """Request one page. Like client-go, retry if the server asks for it, as long as the timeout allows."""
+    deadline = time.monotonic() + listing.timeout
+    answer = _get_once(connection, listing, over, path, budget)
+    for _retry in range(MAX_RETRIES):
+        delay = retry_delay(answer.status, answer.headers)
+        if delay is None or time.monotonic() + delay >= deadline:
+            break
+        time.sleep(delay)
+        left = max(deadline - time.monotonic(), _LEAST_TIMEOUT)
+        answer = _get_once(connection, replace(listing, timeout=left), over, path, budget)
+    return answer
+
+
+def _get_once(
+    connection: ApiConnection, listing: ListRequest, over: ListConnection, path: str, budget: int
+) -> ApiAnswer:
     import urllib3
 
     deadline = time.monotonic() + listing.timeout

@@ -16,7 +16,11 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import credential_plugin
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import credentials_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import MalformedError
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import load_kubeconfig
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
+    MalformedError,
+    source_of,
+)
 
 SECRET = "never-to-be-seen-1"
 VERSION = "client.authentication.k8s.io/v1"
@@ -221,3 +225,54 @@ def test_settings_that_are_none(settings: Any, problem: str) -> None:
     with pytest.raises(MalformedError) as raised:
         credentials_of("user 'u'", settings, {**CLUSTER, "certificate-authority": "/gone"})
     assert problem in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("kuberc", "runs"),
+    [
+        ("kind: Preference", True),
+        ("credentialPluginPolicy: AllowAll", True),
+        ("credentialPluginPolicy: DenyAll", False),
+        ("credentialPluginPolicy: denyall", False),
+        ("credentialPluginPolicy: Allowlist\ncredentialPluginAllowlist: [{name: plugin}]", True),
+        ("credentialPluginPolicy: Allowlist\ncredentialPluginAllowlist: [{command: DIRECTORY/plugin}]", True),
+        ("credentialPluginPolicy: Allowlist\ncredentialPluginAllowlist: [{command: /elsewhere/plugin}]", False),
+        ("credentialPluginPolicy: Allowlist", False),
+        ("credentialPluginAllowlist: [{name: other}]", False),
+        ("credentialPluginPolicy: [DenyAll", False),
+    ],
+)
+def test_kuberc_decides_whether_a_plugin_runs(directory: Path, monkeypatch, kuberc: str, runs: bool) -> None:
+    monkeypatch.setenv("HOME", str(directory))
+    monkeypatch.delenv("KUBERC", raising=False)
+    (directory / ".kube").mkdir()
+    (directory / ".kube" / "kuberc").write_text(kuberc.replace("DIRECTORY", str(directory)))
+    script = f"touch ran; {answer(token='abc')}"
+    if not runs:
+        assert "kuberc" in failed(directory, script)
+        assert not (directory / "ran").exists()
+        monkeypatch.setenv("KUBERC", "off")
+    assert ask(directory, script) == {"token": "abc"}
+
+
+def test_kuberc_may_be_named_in_the_environment(directory: Path, monkeypatch) -> None:
+    monkeypatch.setenv("KUBERC", str(directory / "own"))
+    assert "cannot be read" in failed(directory, answer(token="abc"))
+    (directory / "own").write_text("credentialPluginPolicy: DenyAll")
+    assert "DenyAll" in failed(directory, answer(token="abc"))
+
+
+def test_plugin_does_not_run_for_a_user_with_a_client_certificate(directory: Path) -> None:
+    for name in ("crt", "key"):
+        (directory / name).write_text(name)
+    plugin = {"apiVersion": VERSION, "command": "touch", "args": ["ran"]}
+    kubeconfig = {
+        "current-context": "c",
+        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+        "clusters": [{"name": "c", "cluster": CLUSTER}],
+        "users": [{"name": "u", "user": {"client-certificate": "crt", "client-key": "key", "exec": plugin}}],
+    }
+    (directory / "config").write_text(json.dumps(kubeconfig))
+    loaded = load_kubeconfig(source_of("config", must_exist=True), None, None)
+    assert loaded.configuration.cert_file == str(directory / "crt")
+    assert not (directory / "ran").exists()
