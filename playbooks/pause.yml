@@ -11,7 +11,6 @@
     - name: Begin or end the pause
       selfheal.cluster.membership_pause:
         # "for" is no name that a template can use
-        state: "{{ 'absent' if lookup('ansible.builtin.vars', 'for', default='') | string == '0' else 'present' }}"
         for: "{{ lookup('ansible.builtin.vars', 'for', default='') | string }}"
         why: "{{ why | default('') }}"
       register: pause_result

@@ -6,5 +6,5 @@
 __playbook_report: "{{ groups['topologies'] | default([]) | selfheal.cluster.report_hosts(hostvars | default({})) }}"
 
 check_allow: []
-__playbook_allowed: "{{ (check_allow.split(',') if check_allow is string else check_allow) | select }}"
+__playbook_allowed: "{{ (check_allow.split(',') if check_allow is string else check_allow) | map('trim') | select }}"
 __playbook_checked: "{{ groups['topologies'] | default([]) | selfheal.cluster.report_hosts(hostvars | default({}), __playbook_allowed) }}"

@@ -10,12 +10,11 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import status_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.writing import FILES_SPEC, write_files
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import OWN, problem_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import OWN, warn_of_typos
 
 _SPEC = {
     "results": {"type": "dict", "required": True},
@@ -33,9 +32,7 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         variables = task_vars or {}
-        own = partial(self._templar.template, variables.get(OWN))
-        if problem := problem_of("report", variables, own, of_topology=False):
-            raise AnsibleActionFail(problem)
+        warn_of_typos(variables, partial(self._templar.template, variables.get(OWN)))
         options = self.validate_argument_spec(_SPEC, required_one_of=[["page", "metrics"]])[1]
         readings = _readings(options["results"], options["failures"])
         return {

@@ -25,7 +25,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process impor
     short_secrets,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._interruption import run_under_way
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._loop_among_others import tell_failure
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._loop_among_others import loop_seconds, tell_failure
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._outcome_of_host import TOGETHER
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._parent import ending_with_parent
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._process_of_runs import HandOver, ProcessOfRuns
@@ -144,7 +144,7 @@ class ActionModule(ActionBase):
                     run_together(command, requests, hand_over)
 
             with run_under_way(), ProcessOfRuns(work) as runs, EventTailer(events, show), ending_with_parent(True):
-                if any(request.params.get("duration") for request in requests.values()):
+                if any(loop_seconds(request.params.get("duration")) for request in requests.values()):
                     for host, result in results.items():
                         tell_failure(str(events), host, result["msg"], is_final=True)
                 results.update(runs.results())

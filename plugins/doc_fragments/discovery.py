@@ -117,9 +117,9 @@ options:
         type: path
       listen:
         description:
-          - For V(gossip). Seconds to listen. Each node sends at least every 5 seconds, and a heartbeat may get lost.
+          - For V(gossip). How long to listen. Each node sends at least every 5 seconds, and a heartbeat may get lost.
           - The default is V(6).
-        type: float
+        type: str
       lookup:
         description:
           - For V(kubernetes). What is listed, V(endpoint_slices), V(endpoints) or V(pods).
@@ -247,12 +247,12 @@ options:
       timeout:
         description:
           - For V(kubernetes), V(dns), V(dns_srv), V(kubernetes_dns), V(kubernetes_dns_srv), V(local_epmd),
-            V(erlang_hosts) and V(rancher). Seconds after which the source counts as not answering, so that the
+            V(erlang_hosts) and V(rancher). The time after which the source counts as not answering, so that the
             discovery fails.
           - They hold for each page of a list with V(kubernetes), for each host with V(erlang_hosts), and otherwise for
             the whole discovery. Several nameservers get equal shares.
           - The default is V(10) with V(kubernetes), otherwise V(5).
-        type: float
+        type: str
       types:
         description:
           - For V(dns) and V(kubernetes_dns). The record types to ask for, V(A), V(AAAA) or both. Two addresses of one

@@ -47,8 +47,8 @@ options:
         type: int
       backup_timeout:
         description:
-          - For V(etcd). Seconds for a snapshot. The default is V(600).
-        type: float
+          - For V(etcd). The time limit of a snapshot. The default is V(10m).
+        type: str
       client_port:
         description:
           - For V(etcd). The port on which the members serve clients. The default is V(2379).
@@ -58,6 +58,7 @@ options:
           - For V(erlang), V(ejabberd) and V(rabbitmq). The cookie of the cluster. Ansible masks its text in all output,
             even where it is part of a node's name. A cookie of fewer than 6 characters makes the output hard to read,
             which is a warning.
+          - Whitespace around it, such as a final line end, does not matter. Quote a cookie that looks like a number.
           - Without it and without O(driver_config.cookie_file) it is read from C(~/.erlang.cookie), or from
             C($XDG_CONFIG_HOME/erlang/.erlang.cookie).
         type: str
@@ -148,11 +149,11 @@ options:
         type: bool
       timeout:
         description:
-          - For V(erlang), V(ejabberd), V(etcd), V(exec) and V(rabbitmq). With V(exec), seconds in which a command has
-            to end, V(10) by default.
-          - Otherwise seconds in which a member has to accept the connection and authenticate, and again to answer a
-            call, V(5) by default. A call that connects members may take 8 more.
-        type: float
+          - For V(erlang), V(ejabberd), V(etcd), V(exec) and V(rabbitmq). With V(exec), the time in which a command
+            has to end, V(10s) by default.
+          - Otherwise the time in which a member has to accept the connection and authenticate, and again to answer a
+            call, V(5s) by default. A call that connects members may take 8 seconds more.
+        type: str
       tls:
         description:
           - For V(erlang), V(ejabberd), V(etcd) and V(rabbitmq). The options of TLS, for nodes of Erlang that run with
@@ -240,17 +241,19 @@ options:
         module runs. It holds names and times, and no secrets. Only its owner can read it.
       - Left out it is C($SELFHEAL_CLUSTER_MEMORY), or C(selfheal.cluster) in Ansible's home, C(~/.ansible) or
         C($ANSIBLE_HOME), for a topology that has a name. V(false) is no memory.
-      - A folder that cannot be used is a warning, and the run goes on without a memory.
+      - A folder that cannot be used is a warning, and the run goes on without a memory. No member of etcd or RabbitMQ
+        is removed then.
     type: str
   paused_until:
     description:
-      - A time before which runs look at the cluster and change nothing, such as V(2026-12-24T18:00:00Z). What they
-        would do is refused as C(paused).
+      - A time before which runs look at the cluster and change nothing, such as V(2027-01-24) or
+        V(2027-01-24 18:00 +01:00). Without a zone it is UTC. What they would do is refused as C(paused).
       - Of this and a pause that M(selfheal.cluster.membership_pause) made, the later one counts.
     type: str
   policy:
     description:
       - What a plan may do. Each refusal is in the result, with its reason, and is a warning.
+      - A key that the chosen O(driver) does not use gives a warning.
     type: dict
     default: {}
     suboptions:
@@ -282,9 +285,9 @@ options:
         default: false
       confirmation_interval:
         description:
-          - Seconds between two of the discoveries that O(policy.confirmations) requires, 0 to 86400.
-        type: float
-        default: 2.0
+          - The time between two of the discoveries that O(policy.confirmations) requires, a day at most.
+        type: str
+        default: "2"
       confirmations:
         description:
           - How many complete discoveries in a row have to miss a node before it is pruned, 1 to 100.
@@ -333,7 +336,9 @@ options:
         choices: [warn, fail]
       protect:
         description:
-          - Patterns of names that are never pruned, such as V(chat@10.0.0.*).
+          - Patterns of names that are never pruned, such as V(chat@10.0.0.*). Letter case and a final dot do not
+            matter, and a pattern without C(@) also matches the host of a name.
+          - A pattern that can match no valid name is an error.
         type: list
         elements: str
         default: []

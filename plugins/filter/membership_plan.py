@@ -10,7 +10,13 @@ from dataclasses import fields
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import POLICY_SPEC, policy_of
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import (
+    POLICY_SPEC,
+    check_protect,
+    policy_of,
+    policy_warnings,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
     FAILED,
@@ -51,6 +57,11 @@ def membership_plan(
         # The strategy is not known here. Only those over DNS have answers, and most of these may be samples.
         samples = bool(discovery.answers)
         checked_policy = policy_of(checked(topology, POLICY_SPEC, _mapping("policy", policy)), config, samples)
+        # The caller's nodes may have names of any form, such as URLs.
+        if not any("/" in name for name in discovery.names):
+            check_protect(checked_policy.protect)
+        for warning in policy_warnings(checked_policy, "the filter membership_plan"):
+            Display().warning(f"topology {topology!r}: {warning}")
         return _result(
             plan(
                 _not_failed(discovery),

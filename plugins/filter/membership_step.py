@@ -10,8 +10,17 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.driver import check_taken
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import POLICY_SPEC, policy_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import DEFAULT_DRIVER, pause_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import (
+    POLICY_SPEC,
+    check_protect,
+    policy_of,
+    policy_warnings,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import (
+    DEFAULT_DRIVER,
+    pause_of,
+    watch_of,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks.options import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
@@ -37,6 +46,7 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "memory": {"type": "str"},
     "paused_until": {"type": "str"},
     "policy": {"type": "dict", "default": {}, "apply_defaults": True, "options": POLICY_SPEC},
+    "watch": {"type": "str"},
 }
 
 
@@ -50,8 +60,14 @@ def membership_step(
         rules = rules_of(DeclaredFacts(**given.pop("facts")))
         check_taken("tasks in the place of a driver", OPTIONS, given)
         policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_lack_live)
+        check_protect(policy.protect)
+        unused = tuple(policy_warnings(policy, "task files"))
+        if watch_of(given.pop("watch") or False):
+            unused += ("watch: has no effect with task files, which make a single run: set watch to auto",)
         # The driver of topologies that name none: so membership_pause finds the memory of this one.
-        wanted = Topology(source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(given.pop("paused_until")))
+        wanted = Topology(
+            source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(given.pop("paused_until")), warnings=unused
+        )
         step, warnings = next_step(plain(log), wanted, rules, **given)
     except ClusterError as error:
         problem = f"topology {topology!r}: {error}"

@@ -62,6 +62,10 @@ DOCUMENTATION:
       description:
         - The same as O(selfheal.cluster.membership#module:paused_until).
       type: str
+    watch:
+      description:
+        - The topology's option of that name. V(true) gives a warning, since task files make a single run.
+      type: str
     learned:
       description:
         - What the step before has returned under this name.

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import problem_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import warn_of_typos
 
 
-def misspelt_variables(names: list[str], subject: str, own: Any = ()) -> str:
+def misspelt_variables(names: list[str], own: Any = ()) -> list[str]:
     """See DOCUMENTATION in misspelt_variables.yml."""
-    return problem_of(str(subject), map(str, names), lambda: own, of_topology=False) or ""
+    return warn_of_typos(map(str, names), lambda: own)
 
 
 class FilterModule:

@@ -20,11 +20,6 @@ DOCUMENTATION:
       type: list
       elements: str
       required: true
-    subject:
-      description:
-        - The first words of the message.
-      type: str
-      required: true
     own:
       description:
         - Patterns of names that are accepted.
@@ -35,11 +30,10 @@ EXAMPLES: |
   ---
   - name: Show a misspelt variable
     ansible.builtin.debug:
-      msg: "{{ ['schedule_intervall'] | selfheal.cluster.misspelt_variables('schedule') }}"
+      msg: "{{ ['schedule_intervall'] | selfheal.cluster.misspelt_variables }}"
 RETURN:
   _value:
-    description: A message with one line for each such variable. It is empty if there is none.
-    type: str
-    sample: |-
-      schedule: these variables are unknown, so they would be ignored; name your own in topology_own_variables, a list of patterns
-      schedule_intervall: did you mean schedule_interval?
+    description: The misspelt names. Each has been shown in a warning.
+    type: list
+    elements: str
+    sample: [schedule_intervall]

@@ -10,6 +10,7 @@ from typing import Any
 
 from ansible import context
 
+_YAML = (".yml", ".yaml")
 _HINT = (
     "Name a file that ends in .cluster.yml with -i, as in 'ansible-playbook -i app.cluster.yml"
     " selfheal.cluster.converge'. What is wrong with a named file is said above."
@@ -24,6 +25,8 @@ def nothing_to_do(topologies: list[str], sources: list[str], limit: str | None =
     absent = f"{', '.join(missing)} {'is' if len(missing) == 1 else 'are'} not there"
     if not topologies:
         where = f"; {absent}" if missing else ""
+        if any(str(source).lower().endswith(_YAML) and not str(source).endswith(_YAML) for source in sources):
+            where += "; Ansible reads an inventory only if its suffix .yml is in lower case"
         return f"The inventory has no topologies, so there is nothing to do{where}. {_HINT}"
     if missing:
         return f"The inventory {absent}."

@@ -12,7 +12,9 @@ version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Reads a file that names topologies. Its name ends in C(.cluster.yml) or C(.cluster.yaml).
+  - Reads a file that names topologies. Its name ends in C(.yml) or C(.yaml), by convention in C(.cluster.yml).
+    If the whole file is encrypted with Ansible Vault, its name has to end in C(cluster.yml) or C(cluster.yaml).
+  - A top-level key that begins with C(x-) is ignored, so that it can hold YAML anchors.
   - Each topology becomes a host in the group C(topologies), for the role P(selfheal.cluster.converge#role). Its
     variables are the options in the file with the prefix C(topology_), such as C(topology_strategy), and
     C(topology_directory), the directory of the file. Tasks for it run on the control node.
@@ -20,7 +22,8 @@ description:
     C(node_name), C(node_address), C(node_state), C(node_attributes) and, if the address is known, C(ansible_host).
     C(node_attributes) is a dictionary with all other data of the source about the node.
   - A colon in a node's name, as in an IPv6 address, is replaced by a dash in the name of its host, since a colon
-    separates the patterns of C(--limit) and C(hosts). C(node_name) keeps the colon.
+    separates the patterns of C(--limit) and C(hosts). C(node_name) keeps the colon. Files in C(host_vars) apply
+    under either spelling; if both set a variable, the name with dashes wins.
   - If O(strict=true) finds an error in one node, or if a condition of O(filters) fails for one, no node of this
     topology becomes a host. A key of O(keyed_groups) that is a number, true or false is converted to text, such as
     C(True).
@@ -138,13 +141,14 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file i
     check_name,
     check_one_file,
     check_top_level,
+    filed_vars,
     host_name,
     host_vars,
     problem_vars,
     without_copies,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_problems import InventoryProblems
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_text import content_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_text import content_of, is_cluster_file
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import (
     PluginError,
     digest_of,
@@ -168,12 +172,13 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
     templar: Any
 
     def verify_file(self, path: str) -> bool:
-        return super().verify_file(path) and path.endswith((".cluster.yml", ".cluster.yaml"))
+        return super().verify_file(path) and is_cluster_file(path)
 
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path)
         self.loader = without_copies(loader)
         self._problems = InventoryProblems(path)
+        self._path = path
         try:
             self._read(path, cache)
         except (PluginError, AnsibleError) as error:
@@ -373,6 +378,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     raise
                 key = entry.get("key") if isinstance(entry, Mapping) else entry
                 self._problems.add(f"topology {topology!r}: keyed_groups: key {str(key)!r}: {error}")
+        if ":" in variables["node_name"]:
+            _set_vars(host, filed_vars(self.loader, self._path, f"{topology}.{variables['node_name']}"))
 
     def _add_to_keyed_group(self, entry: Any, variables: Mapping[str, Any], host: str, strict: bool) -> None:
         """What is a number, true or false counts as its text, as with ``| string``. Ansible makes no group of it."""

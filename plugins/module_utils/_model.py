@@ -270,6 +270,7 @@ class Absence:
     first look that lacked each. ``claimed``: the nodes that another topology of the same cluster lists -> its name,
     empty where any may. ``known``: the ids of members of a table -> the names by which the source listed them.
     ``clock``: makes a time in words of the seconds since then; None if later runs will know nothing of these looks.
+    ``state_problem``: why they will not, if the state directory cannot be used.
     """
 
     missing: Mapping[str, float] = field(default_factory=dict)
@@ -278,6 +279,7 @@ class Absence:
     claimed: Mapping[str, str] = field(default_factory=dict)
     known: Mapping[str, str] = field(default_factory=dict)
     clock: Optional[Callable[[float], str]] = field(default=None, repr=False, compare=False)
+    state_problem: str = ""
 
     def seconds(self, name: str) -> float:
         """For how long the node has been missing; 0 if it is not."""
@@ -291,7 +293,8 @@ class Policy:
     ``absent_for`` counts for members that are dead, ``absent_for_live`` for those that run: the option gives both, and
     without it they differ for sources that may answer with samples. ``include_not_ready`` comes from the strategy's
     config: not-ready nodes are newly connected too. ``scope_of_nodes``: the basenames of the nodes are known once they
-    are discovered, and so is the scope, see :meth:`over`.
+    are discovered, and so is the scope, see :meth:`over`. ``written_scope``: the scope before its entries were split
+    and stripped, which is part of the name of the topology's state directory.
     """
 
     prune: bool = True
@@ -314,6 +317,7 @@ class Policy:
     absent_for_live: float = 0.0
     include_not_ready: bool = False
     scope_of_nodes: bool = False
+    written_scope: tuple[str, ...] = field(default=(), compare=False)
 
     def over(self, discovery: Discovery) -> Policy:
         """The policy for these nodes. If the scope follows them, it has all basenames before their ``@``; a member

@@ -21,6 +21,9 @@ _BASENAME = re.compile(r"[A-Za-z0-9_-]+")
 _NODE_NAME = re.compile(r"[A-Za-z0-9_-]+@[A-Za-z0-9_.:%-]*[A-Za-z0-9_:][A-Za-z0-9_.:%-]*")
 _OTHER_NAME = re.compile(r"[A-Za-z0-9_:][A-Za-z0-9_.:%-]{0,254}")
 
+_WITH_PORT = re.compile(r"(?P<host>[^:]*|\[.*\]):[0-9]+")
+_DOTTED_NUMBERS = re.compile(r"[0-9]*(?:\.[0-9]*)+")
+
 
 class Ip(NamedTuple):
     """An address. In order IPv4 comes first, and then numbers decide."""
@@ -62,6 +65,31 @@ def check_node_name(option: str, name: Any) -> str:
     if not isinstance(name, str) or len(name) > 255 or not _NODE_NAME.fullmatch(name):
         raise OptionError(option, f"{name!r} is not a node name such as 'app@10.0.0.1'")
     return name
+
+
+def why_not_a_host(text: str) -> Optional[str]:
+    """Return why the text is neither an IP address nor a host name, for mistakes that look like one of them."""
+    if _WITH_PORT.fullmatch(text):
+        return "has a port"
+    if ":" in text or _DOTTED_NUMBERS.fullmatch(text):
+        return None if canonical(text.partition("%")[0]) else "is not a valid IP address"
+    return "is not a valid host name" if ".." in text or text.startswith(".") else None
+
+
+def loose_name(name: str) -> str:
+    """Return a key that is equal for all names by which a person may mean one node.
+
+    It ignores surrounding blanks, letter case, a final dot, a port, and the spelling of an IP address. Use it only to
+    keep a member: two nodes can have the same key.
+    """
+    base, at, host = name.strip().rpartition("@")
+    if with_port := _WITH_PORT.fullmatch(host):
+        host = with_port["host"]
+    if host.startswith("[") and canonical(host[1:-1]):
+        host = host[1:-1]
+    if _DOTTED_NUMBERS.fullmatch(host):
+        host = re.sub(r"\b0+(?=[0-9])", "", host)
+    return f"{base.lower()}{at}{same_text(host)}"
 
 
 def is_basename(text: Any) -> bool:

@@ -18,6 +18,8 @@ Spec = Mapping[str, Mapping[str, Any]]
 CALLS = ("connect", "disconnect", "list_nodes")
 FENCE = "fence"
 A_DAY = 86400
+DURATION = "duration"
+"""The type of an option that takes a duration. It is text for Ansible, and seconds once it is parsed."""
 
 
 def any_value(option: str, value: Any) -> None:
@@ -47,7 +49,8 @@ class Option:
     def spec(self) -> dict[str, Any]:
         """Its entry in an argument spec."""
         entry = {"elements": self.elements, "no_log": self.no_log, "options": self.options}
-        return {"type": self.type, **{key: value for key, value in entry.items() if value}}
+        kind = "str" if self.type == DURATION else self.type
+        return {"type": kind, **{key: value for key, value in entry.items() if value}}
 
 
 def port(default: Optional[int] = None) -> Option:
@@ -59,7 +62,7 @@ def count(default: int) -> Option:
 
 
 def seconds(default: float) -> Option:
-    return Option("float", default, check=_check_positive)
+    return Option(DURATION, default, check=_check_positive)
 
 
 def basename() -> Option:
@@ -146,7 +149,9 @@ class DriverOptions(Options):
     """What a driver takes.
 
     erlang_names: every node's name must have the form ``<base>@<host>``.
+    port_option: the option with the members' port, if the driver itself connects to their addresses.
     takes: which of CALLS and FENCE it supports. What it does not take is an error.
+    policy: which of the policy's driver-specific keys it uses. Setting another one gives a warning.
     instead: option -> the options, those of ``takes`` among them, that cannot be combined with it.
     other_driver: the option whose value names the driver that is meant, an old name for it.
     own_way: values of CALLS that mean the driver's own way, as if left out.
@@ -156,7 +161,9 @@ class DriverOptions(Options):
     """
 
     erlang_names: bool = False
+    port_option: Optional[str] = None
     takes: tuple[str, ...] = ()
+    policy: tuple[str, ...] = ()
     instead: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     other_driver: Optional[str] = None
     own_way: Mapping[str, list[Any]] = field(default_factory=dict)
@@ -190,30 +197,6 @@ def check_own(option: str, chosen: str, options: Options, given: Iterable[str]) 
             raise OptionError(f"{option}.{key}", problem + hint)
 
 
-def filled_in(path: str, chosen: str, options: Options, given: Mapping[str, Any]) -> dict[str, Any]:
-    values = {key: value for key, value in given.items() if value is not None}
-    check_own(path, chosen, options, values)
-    for key, option in options.options.items():
-        if option.required and key not in values:
-            raise OptionError(f"{path}.{key}", f"is required by {chosen!r}")
-    for key, option in options.options.items():
-        chosen_values = values.get(key, []) if option.choices else []
-        for value in chosen_values if isinstance(chosen_values, list) else [chosen_values]:
-            if value not in option.choices:
-                raise OptionError(f"{path}.{key}", f"{value!r} is not one of {', '.join(option.choices)}")
-    return {key: values.get(key, option.default) for key, option in options.options.items()}
-
-
-def check_values(path: str, options: Options, values: Mapping[str, Any]) -> None:
-    for key, option in options.options.items():
-        value = values[key]
-        if value is None:
-            continue
-        if not option.may_be_empty and (value == "" or value == []):
-            raise OptionError(f"{path}.{key}", "is empty")
-        option.check(f"{path}.{key}", value)
-
-
 @dataclass(frozen=True)
 class Source:
     """Where the desired membership comes from: a strategy and its whole config, defaults filled in."""
@@ -227,7 +210,8 @@ class Source:
 @dataclass(frozen=True)
 class Topology:
     """One cluster to keep whole. The driver decides which values ``connect``, ``disconnect`` and ``list_nodes`` may
-    have; None is its own way. ``paused_until``: nothing is changed before that time, in seconds since 1970."""
+    have; None is its own way. ``paused_until``: nothing is changed before that time, in seconds since 1970.
+    ``warnings`` name the options that have no effect."""
 
     source: Source
     driver: str
@@ -237,6 +221,7 @@ class Topology:
     disconnect: Optional[Sequence[Any]] = None
     list_nodes: Optional[Sequence[Any]] = None
     paused_until: Optional[float] = None
+    warnings: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:

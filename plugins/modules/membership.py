@@ -27,10 +27,10 @@ extends_documentation_fragment:
 options:
   lock_timeout:
     description:
-      - How many seconds to wait for another run that has the same O(memory) and changes the cluster. After that this
+      - How long to wait for another run that has the same O(memory) and changes the cluster. After that this
         run ends without a change and does not fail. RV(reasons) names the other run.
-    type: float
-    default: 30
+    type: str
+    default: "30"
   max_rounds:
     description:
       - How many rounds may be made until the cluster has converged.
@@ -45,18 +45,18 @@ options:
     default: false
   duration:
     description:
-      - For how many seconds to continue after the first run of up to O(max_rounds) rounds, with a run every
+      - How long to continue after the first run of up to O(max_rounds) rounds, such as V(1h), with a run every
         O(interval). The connections to the members stay open in between.
       - With V(0) there is one run. In check mode there is always only one.
       - A failed discovery, or a cluster in which no node answers, does not end the loop. The task fails if this is the
         state at the end.
       - Each event is shown on the standard error as it happens, if the task runs on the control host itself without
         C(become) and without C(async).
-    type: float
-    default: 0
+    type: str
+    default: "0"
   interval:
     description:
-      - With O(duration), the seconds from the beginning of one run to that of the next. Failed actions are tried again
+      - With O(duration), the time from the beginning of one run to that of the next. Failed actions are tried again
         sooner, after 1, 2, 4 seconds and so on.
       - V(ttl) follows the time to live of the DNS records, between 1 and 300 seconds, for O(strategy=dns),
         O(strategy=dns_srv), O(strategy=kubernetes_dns) and O(strategy=kubernetes_dns_srv).
@@ -67,7 +67,7 @@ options:
       - With O(duration), whether the source is watched, so that a run follows each of its changes at once, at most one
         a second. There still is a run every O(interval).
       - V(auto) watches the source if it can be watched, which only O(strategy=kubernetes) supports. V(false) never
-        watches, and V(true) is an error with all other strategies.
+        watches, and V(true) with another strategy polls and gives a warning.
       - It needs the verb C(watch) on what is listed. If that right is missing, this is reported once, and the runs
         follow O(interval).
     type: str
@@ -452,8 +452,11 @@ rounds:
   sample: 1
 """
 
+from dataclasses import replace
+
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
 from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
@@ -474,7 +477,8 @@ def _run(request: Request) -> Returned:
     params = request.params
     topology = topology_of(params)
     pace = pace_of(topology.source, params)
-    memory = memory_of(topology, params["memory"], params["lock_timeout"])
+    topology = replace(topology, warnings=topology.warnings + pace.warnings)
+    memory = memory_of(topology, params["memory"], duration_of("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:
         memory.table.take_word(for_later_runs=not request.check_mode)
     events = EventsFile(topology.name, params["events_file"], request.masked)
@@ -496,10 +500,10 @@ COMMAND = Command(
         **TOPOLOGY_SPEC,
         "fail_on": {"type": "list", "elements": "str", "default": []},
         "full": {"type": "bool", "default": False},
-        "lock_timeout": {"type": "float", "default": 30},
+        "lock_timeout": {"type": "str", "default": "30"},
         "max_rounds": {"type": "int", "default": 5},
         "memory_settle": {"type": "bool", "default": False},
-        "duration": {"type": "float", "default": 0},
+        "duration": {"type": "str", "default": "0"},
         "interval": {"type": "str", "default": "30"},
         "watch": {"type": "str", "default": "auto"},
         "events_file": {"type": "path"},

@@ -25,7 +25,7 @@ extends_documentation_fragment:
 options:
   for:
     description:
-      - For how long, as a number with its unit, such as V(90s), V(30m), V(2h) or V(1d).
+      - For how long, such as V(90s), V(30m), V(2h) or V(1d). V(0) ends the pause.
       - Required with O(state=present).
     type: str
   why:
@@ -102,13 +102,16 @@ import socket
 import time
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.times import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
 from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.remembered import Pause
+
+_LONGEST = 999_999_999 * 86400
+"""The state file cannot hold a later time."""
 
 
 def run_module(request: Request) -> Returned:
@@ -121,8 +124,9 @@ def run_module(request: Request) -> Returned:
     if params["state"] == "present":
         if not params["for"]:
             raise OptionError("for", "is required, such as 2h")
-        until = time.time() + duration_of("for", params["for"])
-        pause = Pause(until, str(request.masked(params["why"])), _user())
+        seconds = duration_of("for", params["for"], most=_LONGEST)
+        if seconds:
+            pause = Pause(time.time() + seconds, str(request.masked(params["why"])), _user())
     changed = pause is not None or memory.has_pause
     if changed and not request.check_mode:
         memory.pause(pause)

@@ -53,9 +53,9 @@ options:
     default: Clusters
   refresh:
     description:
-      - After how many seconds a browser loads the page again. V(0) is for never.
-    type: int
-    default: 0
+      - After what time a browser loads the page again. V(0) is for never.
+    type: str
+    default: "0"
   mode:
     description:
       - The permissions of both files, as an octal number in quotes.

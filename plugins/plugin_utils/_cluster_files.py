@@ -21,14 +21,12 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file i
     check_one_file,
     check_top_level,
 )
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_text import PLUGIN, is_cluster_file
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import PluginError, source_from
-
-_PLUGIN = "selfheal.cluster.nodes"
-_SUFFIXES = (".cluster.yml", ".cluster.yaml")
 
 
 def sources_in(paths: Iterable[str]) -> list[Source]:
-    """The sources of all topologies in these files. Of a directory, the files that end in ``.cluster.yml`` are read.
+    """The sources of all topologies in these files. Of a directory, the files for our inventory plugin are read.
 
     Templates can use lookups, as in the inventory, but no extra variables: there are none.
 
@@ -78,9 +76,9 @@ def _files(paths: Iterable[str]) -> list[str]:
     for path in map(Path, paths):
         if not path.exists():
             raise PluginError(f"inventory: {path} is not there")
-        found = [path] if path.is_file() else sorted(file for file in path.iterdir() if file.name.endswith(_SUFFIXES))
+        found = [path] if path.is_file() else sorted(file for file in path.iterdir() if is_cluster_file(str(file)))
         if not found:
-            raise PluginError(f"inventory: the directory {path} has no file that ends in .cluster.yml")
+            raise PluginError(f"inventory: the directory {path} has no .yml file with the line 'plugin: {PLUGIN}'")
         for file in found:
             files.setdefault(file.resolve(), str(file))
     return list(files.values())
@@ -88,8 +86,8 @@ def _files(paths: Iterable[str]) -> list[str]:
 
 def _topologies_in(loader: DataLoader, path: str) -> Mapping[str, Any]:
     given = loader.load_from_file(path, cache="none", trusted_as_template=True)
-    if not isinstance(given, Mapping) or given.get("plugin") != _PLUGIN:
-        raise PluginError(f"is not an inventory of topologies: it has no line 'plugin: {_PLUGIN}'")
+    if not isinstance(given, Mapping) or given.get("plugin") != PLUGIN:
+        raise PluginError(f"is not an inventory of topologies: it has no line 'plugin: {PLUGIN}'")
     check_top_level(given, given)
     topologies: Mapping[str, Any] = given["topologies"]
     return topologies

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import os
 import uuid
 from collections.abc import Coroutine, Iterable, Mapping
 from dataclasses import dataclass
@@ -14,6 +15,7 @@ from typing import Any, Protocol
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import AUTO
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE, FAILED, PARTIAL, Discovery
@@ -40,9 +42,9 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import (
 
 SPEC: dict[str, dict[str, Any]] = {
     "interval": {"type": "str", "default": "30"},
-    "inventory": {"type": "list", "elements": "path"},
-    "pause": {"type": "float", "default": 5.0},
-    "repeat": {"type": "float", "default": 0.0},
+    "inventory": {"type": "list", "elements": "str"},
+    "pause": {"type": "str", "default": "5"},
+    "repeat": {"type": "str", "default": "0"},
     "topologies": {"type": "dict"},
     "watch": {"type": "str", "default": AUTO},
 }
@@ -105,9 +107,11 @@ def _checked(args: Mapping[str, Any]) -> dict[str, Any]:
     for key in _EITHER:
         if options[key] is not None and not options[key]:
             raise PluginError(f"{key}: is empty, name at least one")
-    for key in ("pause", "repeat"):
-        if not 0 <= options[key] <= _A_DAY:
-            raise PluginError(f"{key}: {options[key]!r} is not between 0 and {_A_DAY:.0f} seconds")
+    try:
+        options.update({key: duration_of(key, options[key], most=_A_DAY) for key in ("pause", "repeat")})
+    except ClusterError as error:
+        raise PluginError(str(error)) from None
+    options["inventory"] = [os.path.expanduser(os.path.expandvars(path.strip())) for path in options["inventory"] or ()]
     return options
 
 
@@ -136,6 +140,8 @@ class TopologyWatcher:
         self._series = str(uuid.uuid4())
 
     async def go_on(self) -> None:
+        for warning in self._timing.pace.warnings:
+            self._warn(warning)
         coroutines = [self._discover_repeatedly()]
         if self._timing.pace.watch:
             watch = NeverEndingWatch(self._source, self._changed.set, self._warn)

@@ -33,7 +33,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._client_files imp
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._interruption import is_over, run_under_way
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import secrets_in
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._parent import ending_with_parent, module_ending_alone
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import OWN, problem_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import OWN, check_variables
 
 _ROLE = "selfheal.cluster.converge"
 _READABLE = 6
@@ -111,7 +111,7 @@ class InProcess(Bundling):
         if not self._is_topology(task_vars):
             return None
         subject = f"topology {self._task.args.get('topology') or task_vars['inventory_hostname']!r}"
-        return problem_of(subject, task_vars, partial(self._templar.template, task_vars.get(OWN)))
+        return check_variables(subject, task_vars, partial(self._templar.template, task_vars.get(OWN)))
 
     def _is_topology(self, task_vars: Mapping[str, Any]) -> bool:
         return "topologies" in task_vars.get("group_names", ()) or self._is_of_the_role()

@@ -12,13 +12,15 @@ from copy import copy
 from functools import partial
 from typing import Any
 
+from ansible import context
+from ansible.inventory.host import Host
 from ansible.module_utils.datatag import native_type_name
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import (
     DEFAULT_DRIVER,
-    check_fail_on,
-    check_watchable,
+    fail_on_of,
     topology_spec,
     topology_spec_for,
     watch_of,
@@ -36,12 +38,12 @@ FACTS_SPEC: dict[str, dict[str, Any]] = {
 _OF_THE_ROLE: dict[str, dict[str, Any]] = {
     "connect_tasks": {"type": "str"},
     "disconnect_tasks": {"type": "str"},
-    "duration": {"type": "float"},
+    "duration": {"type": "str"},
     "facts": {"type": "dict", "options": FACTS_SPEC},
     "fail_on": {"type": "list", "elements": "str"},
     "full": {"type": "bool"},
     "interval": {"type": "str"},
-    "lock_timeout": {"type": "float"},
+    "lock_timeout": {"type": "str"},
     "list_nodes_tasks": {"type": "str"},
     "max_rounds": {"type": "int"},
     "on_awaiting_start": {"type": "str"},
@@ -138,10 +140,10 @@ def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     if strategy is not None:
         check_known("strategy", strategy, strategies.NAMES)
         check_own("config", strategy, strategies.options_of(strategy), _keys(options.get("config")))
-        if known.get("watch") is not None and watch_of(known["watch"]):
-            check_watchable(strategy)
+    if known.get("watch") is not None:
+        watch_of(known["watch"])
     fail_on = known.get("fail_on") or ()
-    check_fail_on([word for word in (fail_on.split(",") if isinstance(fail_on, str) else fail_on) if word])
+    fail_on_of([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASKS):
         from ansible_collections.selfheal.cluster.plugins.module_utils._config.driver import check_taken
         from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks.options import OPTIONS
@@ -210,7 +212,8 @@ def check_top_level(given: Mapping[str, Any], known: Collection[str]) -> None:
     :raises PluginError: the file has an option that the plugin does not have, or names no topology.
     """
     for key in given:
-        if key not in known:
+        # As in a Compose file, a key that begins with x- holds YAML anchors.
+        if key not in known and not str(key).startswith("x-"):
             raise PluginError(not_an_option(key, known), str(key))
     topologies = given.get("topologies")
     if not isinstance(topologies, Mapping):
@@ -252,6 +255,22 @@ def host_name(topology: str, node: str) -> str:
     and ``]``, which never occur in a node's name.
     """
     return f"{topology}.{node.replace(':', '-')}"
+
+
+def filed_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
+    """Return the variables in ``host_vars`` for a name that no host has, which Ansible would not look for.
+
+    :param path: the inventory file. The directories of the other inventories and of the playbooks are searched too.
+    """
+    given = context.CLIARGS
+    named = given.get("args") or ()
+    playbooks = [one for one in ([named] if isinstance(named, str) else named) if os.path.isfile(one)]
+    places = [path, *(given.get("inventory") or ()), *playbooks, *filter(None, [given.get("basedir")])]
+    plugin = vars_loader.get("ansible.builtin.host_group_vars")
+    found: dict[str, Any] = {}
+    for place in map(os.path.abspath, places):
+        found.update(plugin.get_vars(loader, place if os.path.isdir(place) else os.path.dirname(place), [Host(name)]))
+    return found
 
 
 def problem_vars(problem: str) -> dict[str, Any]:

@@ -6,9 +6,29 @@
 from __future__ import annotations
 
 from functools import lru_cache
+from pathlib import Path
 from typing import Any
 
 import yaml
+
+PLUGIN = "selfheal.cluster.nodes"
+
+
+def is_cluster_file(path: str) -> bool:
+    """Whether the file is for our inventory plugin: by its name, or because it is YAML and names the plugin."""
+    stem, _dot, suffix = path.lower().rpartition(".")
+    if suffix not in ("yml", "yaml"):
+        return False
+    if stem.endswith(".cluster"):
+        return True
+    try:
+        text = Path(path).read_text(encoding="utf-8", errors="replace").rstrip()
+    except OSError:
+        return False
+    if text.startswith("$ANSIBLE_VAULT"):
+        return stem.endswith("cluster")
+    content = content_of(text) if PLUGIN in text else None
+    return isinstance(content, dict) and content.get("plugin") == PLUGIN
 
 
 @lru_cache(maxsize=8)

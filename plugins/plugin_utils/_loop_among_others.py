@@ -10,7 +10,8 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_fail_on, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.events_file import EventsFile
@@ -26,6 +27,14 @@ _DONE = ("connected", "pruned", "events")
 """The parts of a result that say what was done, whatever came after."""
 
 
+def loop_seconds(duration: Any) -> float:
+    """Parse the option ``duration``. A wrong one counts as a single run, which then reports the error."""
+    try:
+        return duration_of("duration", duration)
+    except ClusterError:
+        return 0.0
+
+
 def result_of_loop(command: Command, request: Request, is_over: Callable[[], bool]) -> dict[str, Any]:
     """Run a loop. If it fails before its time is over, this is told at once, and it begins again: a file may come late.
     A wrong option stays wrong.
@@ -33,7 +42,7 @@ def result_of_loop(command: Command, request: Request, is_over: Callable[[], boo
     :param is_over: whether the runs were asked to end.
     :returns: what the module would have returned.
     """
-    end = time.monotonic() + request.params["duration"]
+    end = time.monotonic() + loop_seconds(request.params["duration"])
     retries, params = Retries(), request.params
     earlier: dict[str, Any] = {}
     while True:
@@ -79,7 +88,7 @@ def _pace_of(request: Request) -> Pace | None:
     :returns: None where an option is wrong, whatever there is.
     """
     try:
-        check_fail_on(request.params["fail_on"])
+        fail_on_of(request.params["fail_on"])
         check_rounds(request.params["max_rounds"])
         return pace_of(topology_of(request.params).source, request.params)
     except ClusterError:

@@ -13,6 +13,7 @@ from typing import Any
 
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import AUTO, topology_spec_for, watch_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import RESOURCES, is_label
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
@@ -208,7 +209,7 @@ def _namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]
     given = config.get(option) or own
     if _is_template(given):
         raise _untold(subject, f"config.{option}")
-    found = [given] if isinstance(given, str) else given
+    found = list_of([given]) if isinstance(given, str) else given
     if not isinstance(found, list):
         raise PluginError(f"{subject}: config.{option}: {given!r} is not a name of a namespace")
     for namespace in found:

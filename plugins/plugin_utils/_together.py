@@ -27,9 +27,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.interruption import ending_threads
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import given_by, is_this_python, result_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._loop_among_others import result_of_loop, tell_failure
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._loop_among_others import (
+    loop_seconds,
+    result_of_loop,
+    tell_failure,
+)
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._process_of_runs import HandOver
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import OWN, problem_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import OWN, check_variables
 
 _AT_ONCE = 100
 """The most single runs side by side. Loops have to run all at once."""
@@ -92,9 +96,9 @@ def has_to_tell(result: Mapping[str, Any], variables: Mapping[str, Any]) -> bool
 
 
 def loops(variables: Mapping[str, Any]) -> bool:
-    """Whether a topology is watched for a time; any duration that is no number is told later."""
+    """Whether a topology is watched for a time."""
     try:
-        return str(variables.get("topology_duration") or 0).strip("0.") != ""
+        return loop_seconds(variables.get("topology_duration")) > 0
     except AnsibleError:
         return False
 
@@ -133,7 +137,7 @@ def arguments_of(host: str, variables: Mapping[str, Any], spec: Mapping[str, Any
     :param variables: what they give is templated as it is read.
     :raises ValueError: they are wrong.
     """
-    problem = variables.get("topology_problem") or problem_of(
+    problem = variables.get("topology_problem") or check_variables(
         f"topology {host!r}", variables, lambda: variables.get(OWN)
     )
     if problem:
@@ -157,7 +161,7 @@ def run_together(command: Command, requests: Mapping[str, Request], hand_over: H
         memory or open files: it needs a process of its own.
     """
     worker = parent_process()
-    all_at_once = any(request.params.get("duration") for request in requests.values())
+    all_at_once = any(loop_seconds(request.params.get("duration")) for request in requests.values())
     files = _allow_files()
     workers = len(requests) if all_at_once else max(1, min(_AT_ONCE, files // _FILES_OF_ONE))
     at_first, later = list(requests.items())[:workers], deque(list(requests.items())[workers:])
@@ -166,7 +170,7 @@ def run_together(command: Command, requests: Mapping[str, Request], hand_over: H
         def one(name: str, request: Request) -> None:
             if is_over():
                 hand_over(name, {"failed": True, "msg": request.failure("interrupted before it began")})
-            elif request.params.get("duration") and not request.check_mode:
+            elif loop_seconds(request.params.get("duration")) and not request.check_mode:
                 hand_over(name, result_of_loop(command, request, is_over))
             else:
                 result = result_of(command, request)

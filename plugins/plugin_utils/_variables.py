@@ -9,18 +9,20 @@ Only names are looked at: a value may be a secret, or a template that is expensi
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from fnmatch import fnmatchcase
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Any
 
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._similar import (
     SLIP,
     edits,
     may_be_within,
     nearest,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import TOPOLOGY_KEYS
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import FACTS_SPEC, TOPOLOGY_KEYS
 
 OWN = "topology_own_variables"
 
@@ -70,81 +72,105 @@ _INSIDE = re.compile(rf"(?P<option>{_DICTIONARIES})(?P<joint>[._])(?P<key>.+)")
 """A key of an option, by a dotted path or in one word."""
 
 
-def problem_of(
-    subject: str, variables: Iterable[str], own: Callable[[], Any] = list, of_topology: bool = True
-) -> str | None:
-    """
+def check_variables(subject: str, variables: Collection[str], own: Callable[[], Any] = list) -> str | None:
+    """Check the variables of a topology's host, and call :func:`warn_of_typos`.
+
+    A near miss of a topology's variable is an error: ignoring ``topology_polcy`` could cost a member. Any other
+    ``topology_*`` belongs to the site.
+
     :param subject: what the message is about, such as ``topology 'chat'``.
-    :param variables: the names of all variables of a host.
+    :param variables: the names of all variables of the host.
     :param own: returns the value of :data:`OWN`. It is only called if there is a suspicious variable.
-    :param of_topology: whether the host stands for a topology, so that each ``topology_*`` has to be one of ours.
-    :returns: a message with a line for each variable that is not ours and looks as if it were meant to be.
+    :returns: the error, with a line for each variable; None if there is none.
     """
-    suspects = list(_suspects(variables, of_topology))
-    globs = _globs_of(own()) if suspects else []
-    found = [f"{name}: {what}" for name, what in suspects if not any(fnmatchcase(name, glob) for glob in globs)]
+    warn_of_typos(variables, own)
+    found = _not_own({name: _problem_of_topology(name) for name in variables if name not in TOPOLOGY}, own)
     if not found:
         return None
     head = (
         f"{subject}: these variables are unknown, so they would be ignored; name your own in {OWN}, a list of patterns"
     )
-    return "\n".join([head, *sorted(found)])
+    return "\n".join([head, *(f"{name}: {problem}" for name, problem in found.items())])
 
 
-def _suspects(variables: Iterable[str], of_topology: bool) -> Iterator[tuple[str, str]]:
-    for name in variables:
-        word, _underscore, part = name.partition("_")
-        if word in WORDS:
-            if part and name not in WORDS[word] and (meant := _slip_of(word, part)):
-                yield name, f"did you mean {meant}?"
-        elif of_topology and name not in TOPOLOGY and (problem := _problem_of_topology(name)):
-            yield name, problem
+def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> list[str]:
+    """Show a warning for each near miss of a variable in :data:`WORDS`, and return their names."""
+    found = _not_own({name: _typo_of_role(name) for name in variables}, own)
+    for name, meant in found.items():
+        Display().warning(f"variable {name} is ignored: did you mean {meant}? If it is your own, name it in {OWN}")
+    return list(found)
 
 
-def _slip_of(word: str, part: str) -> str | None:
-    """The variable that was probably meant. Only the part after the word is compared, since all of them have the word.
+def _not_own(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
+    suspects = {name: finding for name, finding in findings.items() if finding}
+    globs = _globs_of(own()) if suspects else []
+    return {name: suspects[name] for name in sorted(suspects) if not any(fnmatchcase(name, glob) for glob in globs)}
 
-    In a short part, one replaced letter often makes another ordinary word, such as ``code`` from ``mode``.
-    """
-    most = _most_slips(part)
-    known = (name.partition("_")[2] for name in WORDS[word])
-    if most == 1:
-        known = (one for one in known if len(one) != len(part) or sorted(one) == sorted(part))
+
+def _typo_of_role(name: str) -> str | None:
+    """Return the variable that was probably meant. Only the part after the role's name is compared."""
+    word, _underscore, part = name.partition("_")
+    if word not in WORDS or not part or name in WORDS[word]:
+        return None
+    known = [one.partition("_")[2] for one in WORDS[word]]
     if word == "converge":
         # Tasks register variables of their own, such as the plural of one of ours.
-        known = (one for one in known if one != f"{part}s" and f"{one}s" != part)
-    meant = nearest(part, known, most)
+        known = [one for one in known if one != f"{part}s" and f"{one}s" != part]
+    meant = _near_miss(part, known)
     return f"{word}_{meant}" if meant else None
 
 
-def _most_slips(part: str) -> int:
-    return max(1, min(SLIP, len(part) // 3))
+def _near_miss(part: str, known: Iterable[str], slips_left: int = SLIP) -> str | None:
+    """Return the known word of which ``part`` is a typo.
+
+    In a short word, one replaced letter often makes another ordinary word, such as ``code`` from ``mode``.
+    """
+    most = max(1, min(SLIP, len(part) // 3))
+    if most == 1:
+        known = (one for one in known if len(one) != len(part) or sorted(one) == sorted(part))
+    return nearest(part, known, min(most, slips_left))
 
 
+@lru_cache(maxsize=1024)
 def _problem_of_topology(name: str) -> str | None:
-    """What is wrong with a variable that is not a topology's; None if it is not meant to be one."""
+    """Return what is wrong with a variable that a topology does not have; None if it is not meant to be one."""
     word = _first_word(name)
     slips = _slips_in(word)
-    if slips > SLIP:
-        return None
-    rest = _HUMP.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._")
-    is_ours = name.startswith(_PREFIX)
-    if not (rest or is_ours):
+    rest = _HUMP.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._") if slips <= SLIP else ""
+    if not rest:
         return None
     inside = _INSIDE.fullmatch(rest)
-    has_dot = inside and inside["joint"] == "."
-    # The prefix that all of them share must not count as similarity.
-    most = max(SLIP, len(rest) // 3) if is_ours else min(SLIP - slips, _most_slips(rest))
-    meant = None if has_dot else nearest(f"{_PREFIX}{rest}", TOPOLOGY, most)
-    if meant:
-        return f"is not a variable of a topology; did you mean {meant}?"
-    if inside and (has_dot or not slips):
-        option = f"{_PREFIX}{inside['option']}"
-        return (
-            f"is not a variable of a topology, since {option} can only be given as a whole; did you mean the key "
-            f"{inside['key']} in the topology's file, or in {option} with all its other keys?"
-        )
-    return "is not a variable of a topology" if is_ours else None
+    if inside and inside["joint"] == ".":
+        return _wrong_level(inside["option"], inside["key"])
+    options = (*TOPOLOGY_KEYS, "directory", "name")
+    if meant := _near_miss(re.sub("ies$", "y", rest), options, SLIP - slips):
+        return f"is not a variable of a topology; did you mean {_PREFIX}{meant}?"
+    if slips:
+        return None
+    for option, keys in _nested_keys().items():
+        key = rest.removeprefix(f"{option}_")
+        # An ignored key of the policy can cost a member, so its near misses count too.
+        if meant := _near_miss(key, keys, SLIP if option == "policy" or key != rest else 0):
+            return _wrong_level(option, meant)
+    return None
+
+
+@cache
+def _nested_keys() -> Mapping[str, Collection[str]]:
+    """Return the keys of each option that is a dictionary. This loads the options of all strategies and drivers."""
+    from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
+
+    return {
+        **{key: TOPOLOGY_SPEC[key]["options"] for key in ("policy", "config", "driver_config")},
+        "facts": FACTS_SPEC,
+    }
+
+
+def _wrong_level(option: str, key: str) -> str:
+    return (
+        f"is not a variable of a topology, since {_PREFIX}{option} can only be given as a whole; did you mean the key "
+        f"{key} in the topology's file, or in {_PREFIX}{option} with all its other keys?"
+    )
 
 
 def _first_word(name: str) -> str:
@@ -163,6 +189,4 @@ def _globs_of(value: Any) -> list[str]:
     """
     :param value: a list, or a text with commas from the command line.
     """
-    if isinstance(value, str):
-        value = value.split(",")
-    return [str(glob).strip() for glob in value] if isinstance(value, (list, tuple)) else []
+    return list_of(map(str, value if isinstance(value, (list, tuple)) else [value or ""]))

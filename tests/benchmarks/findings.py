@@ -30,6 +30,7 @@ ROWS = (
     "plan",
     "topologies",
     "fleet",
+    "fleet_status",
     "fleet_loop",
     "etcd",
     "rabbitmq",

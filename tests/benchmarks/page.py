@@ -44,6 +44,7 @@ _TOLD = {
     "Plan: a healthy mesh": None,
     "Converge many topologies": "a run for each (3 measured)",
     "Converge a fleet": "a run with one",
+    "Read a fleet with prunes: processor time": "a tenth of the topologies",
     "Watch a fleet: a newcomer": None,
     "Watch a fleet: memory": None,
     "Watch a fleet: use of a core": None,

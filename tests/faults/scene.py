@@ -84,7 +84,7 @@ class Scene:
             before,
             sum(len(downs) for downs in dropped.values()),
             len({action["node"] for result in self.results for action in result["pruned"]}),
-            list(dict.fromkeys(result["status"] for result in self.results)),
+            list(dict.fromkeys(result["status"] for result in self.results)) or ["none"],
             message_of(self.results),
         )
         self.rows.append(row)

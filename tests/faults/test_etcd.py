@@ -19,6 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from tests.faults.scene import ROUNDS, Row, message_of
 from tests.harness.erlang.clusters import outcome
 from tests.harness.etcd import Member, Members, etcds, hex_ids
+from tests.harness.full_disk import full_at_intent
 
 LIVE = {"absent_for": 0, "confirmation_interval": 0.1, "prune_live": True, "drain": True}
 
@@ -167,3 +168,17 @@ def test_a_live_one_off_the_list_while_another_is_dead(rows: list[Row], tmp_path
         for _round in range(ROUNDS):
             told.run([member for member in told.members if member is not off])
         told.tell("1 of etcd's 5 members off the list, another one dead", before, [going])
+
+
+def test_a_removal_whose_intent_cannot_be_stored(rows: list[Row], tmp_path: Any) -> None:
+    with scene(rows, tmp_path) as told:
+        before = hex_ids(told.members[0])
+        off = next(member for member in told.members if not member.leads())
+        staying = [member for member in told.members if member is not off]
+        told.writer.members.remove(off)
+        with full_at_intent():
+            result = told.run(staying)
+        assert [refused["reason"] for refused in result["refused"]] == ["no_memory"]
+        assert any("cannot be recorded" in text and "No space left" in text for text in result["warnings"])
+        told.tell("a member of etcd should go, and the disk is full", before)
+        assert len(told.run(staying)["pruned"]) == 1

@@ -11,6 +11,8 @@ from contextlib import ExitStack, contextmanager
 
 import dns.message
 import pytest
+from ansible.module_utils.common.validation import check_type_list
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 
 from tests.faults.scene import Row, Scene, options
 from tests.harness.dns.faults import FaultyNameserver, faulty_nameserver, records
@@ -188,3 +190,42 @@ def test_ten_restarts_while_converging(rows: list[Row]) -> None:
                 running[address] = stack.enter_context(beam(name, address, port=first.port))
                 five.run()
         assert is_whole([*staying, *running.values()])
+
+
+def test_a_listed_name_with_a_port(rows: list[Row]) -> None:
+    with members(rows, 5) as five:
+        five.group = "input"
+        *others, last = five.nodes
+        with five.fault("a listed name with a port", rounds=0):
+            want(five, [*(node.name for node in others), f"{last.name}:{last.port}"])
+            with pytest.raises(OptionError, match="has a port"):
+                five.run()
+
+
+@pytest.mark.parametrize(
+    ("fault", "protect"),
+    [
+        ("protect as one text", "app@127.0.0.9, {name}"),
+        ("protect with blanks, capitals and a final dot", " app@127.0.0.9 {upper}. "),
+        ("protect as a bare host", "{host}"),
+    ],
+)
+def test_protect_as_people_write_it(rows: list[Row], fault: str, protect: str) -> None:
+    with members(rows, 5) as five:
+        five.group = "input"
+        *others, last = five.nodes
+        text = protect.format(name=last.name, upper=last.name.upper(), host=last.address)
+        with five.fault(fault):
+            want(five, [node.name for node in others])
+            five.topology["policy"]["protect"] = check_type_list(text)
+        assert is_whole(five.nodes)
+
+
+def test_scope_as_one_text(rows: list[Row]) -> None:
+    with members(rows, 5) as five:
+        five.group = "input"
+        *others, stray = five.nodes
+        with five.fault("scope as one text, and a member that should go", broken=[stray]):
+            want(five, [node.name for node in others])
+            five.topology["policy"]["scope"] = check_type_list(f"web@*, {BASENAME}@*")
+        assert not stray.peers()

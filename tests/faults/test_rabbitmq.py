@@ -8,6 +8,7 @@ not have been."""
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
@@ -20,6 +21,7 @@ from tests.harness.amqp import Publisher, client
 from tests.harness.erlang.beam import COOKIE
 from tests.harness.erlang.clusters import outcome
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits
+from tests.harness.full_disk import full_at_intent
 
 ANY = {
     "absent_for": 0,
@@ -39,7 +41,7 @@ class Scene:
         self._rows = rows
         self._memory = str(memory)
 
-    def tell(self, fault: str, wanted: Sequence[Rabbit], **options: Any) -> None:
+    def tell(self, fault: str, wanted: Sequence[Rabbit], **options: Any) -> list[dict[str, Any]]:
         """Some rounds while the fault is there, and a row of the table: no member, queue or message is lost."""
         publisher = Publisher(self.nodes[0].address, "orders")
         results = [self._run(wanted, **options) for _round in range(ROUNDS)]
@@ -52,6 +54,7 @@ class Scene:
         assert sent
         with client(self.nodes[0].address) as shop:
             assert [shop.take("orders") for _message in sent] == sent
+        return results
 
     def _run(self, wanted: Sequence[Rabbit], **options: Any) -> dict[str, Any]:
         topology = {
@@ -63,7 +66,7 @@ class Scene:
             "policy": ANY,
             **options,
         }
-        return outcome(topology_of(topology), memory=self._memory)
+        return outcome(topology_of(topology), memory=os.path.join(self._memory, topology["topology"]))
 
 
 @pytest.fixture(scope="module")
@@ -86,6 +89,13 @@ def test_an_empty_source(scene: Scene) -> None:
 
 def test_a_source_that_lists_one_of_three(scene: Scene) -> None:
     scene.tell("1 of RabbitMQ's 3 members listed, any number may go", scene.nodes[:1])
+
+
+def test_a_removal_whose_intent_cannot_be_stored(scene: Scene) -> None:
+    with full_at_intent():
+        # A state directory of its own, in which no other topology claims the member.
+        results = scene.tell("a member of RabbitMQ should go, and the disk is full", scene.nodes[:2], topology="full")
+    assert [refused["reason"] for refused in results[-1]["refused"]] == ["no_memory"]
 
 
 def test_a_frozen_member(scene: Scene) -> None:

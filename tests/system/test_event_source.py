@@ -43,6 +43,14 @@ def test_its_documentation_tells_of_its_options() -> None:
     assert documented == SPEC
 
 
+def test_watch_of_a_source_that_cannot_be_watched_polls_with_one_warning(caplog: pytest.LogCaptureFixture) -> None:
+    async def test(events: Events) -> None:
+        assert [(await events.next())["event"] for _ in range(2)] == ["started", "unchanged"]
+
+    run_source(test, topologies={"web": STATIC}, watch=True, interval="100ms", pause="0s", repeat="PT0.2S")
+    assert ["cannot be watched" in warning for warning in warnings_of(caplog)] == [True]
+
+
 def test_joined_and_left_by_polling() -> None:
     async def test(events: Events) -> None:
         started = await events.next()

@@ -194,10 +194,9 @@ def test_in_check_mode_it_looks_once(ansible: Ansible) -> None:
     ("options", "problem"),
     [
         ({"duration": -1}, "duration: -1.0 is not between 0 and 31622400 seconds"),
-        ({"interval": "often"}, "interval: 'often' is neither 0.1 to 86400 seconds nor 'ttl'"),
-        ({"interval": "0"}, "interval: '0' is neither 0.1 to 86400 seconds nor 'ttl'"),
+        ({"interval": "often"}, "interval: 'often' is not a duration"),
+        ({"interval": "0"}, "interval: '0' is not between 0.1 and 86400 seconds"),
         ({"interval": "ttl"}, "interval: 'ttl' is for records of DNS, and strategy 'static' has none: give seconds"),
-        ({"watch": True}, "watch: strategy 'static' cannot be watched, only 'kubernetes' can: set watch to auto or"),
         ({"watch": "maybe"}, "watch: 'maybe' is not 'auto', true or false"),
         ({"events_file": "/nowhere/at/all"}, "events_file: '/nowhere/at/all': No such file or directory"),
     ],

@@ -189,7 +189,7 @@ def test_what_is_inside_a_variable_is_checked_as_well(ansible: Ansible, tmp_path
     file = _inventory(tmp_path, {"chat": {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}})
     for variables, expected in (
         ('{"topology_policy": {"prun": false}}', "; did you mean policy.prune?"),
-        ("topology_watch=true", "topology 'chat': watch: strategy 'static' cannot be watched"),
+        ("topology_duration=soon", "topology 'chat': duration: 'soon' is not a duration"),
     ):
         run = ansible.playbook(CONVERGE, "-i", str(file), "-e", variables)
         assert run.code != 0

@@ -7,15 +7,14 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Optional
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.section import check_values, filled_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_node_name
+from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_node_name, why_not_a_host
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
     CALLS,
     FENCE,
     DriverOptions,
     Source,
-    check_values,
-    filled_in,
 )
 
 _TAKEN = {**{call: call for call in CALLS}, FENCE: f"policy.{FENCE}"}
@@ -37,14 +36,26 @@ def require_names(driver: str, options: DriverOptions, source: Source) -> None:
     """
     :raises OptionError: the source gives its nodes no names of the form that the driver needs.
     """
-    if not options.erlang_names:
-        return
     config = source.config
-    if "node_basename" in config and not (config["node_basename"] or config.get("node_basename_label")):
+    has_basename = config.get("node_basename") or config.get("node_basename_label")
+    if options.erlang_names and "node_basename" in config and not has_basename:
         raise OptionError("config.node_basename", f"is required by driver {driver!r}")
     for index, entry in enumerate(config.get("nodes") or ()):
-        name = entry.get("name") if isinstance(entry, Mapping) else entry
-        check_node_name(f"config.nodes[{index}]", name)
+        option = f"config.nodes[{index}]"
+        node = entry if isinstance(entry, Mapping) else {"name": entry}
+        if options.erlang_names:
+            _check_host(option, check_node_name(option, node.get("name")), options)
+        # A driver with a port of its own connects to the address; the others hand it to the user's commands.
+        if options.port_option:
+            _check_host(option, str(node.get("address") or node.get("name")), options)
+
+
+def _check_host(option: str, text: str, options: DriverOptions) -> None:
+    problem = why_not_a_host(text.rpartition("@")[2])
+    if problem:
+        example = "app@10.0.0.1" if options.erlang_names else "10.0.0.1"
+        port = f", and the port in driver_config.{options.port_option}" if ":" in text else ""
+        raise OptionError(option, f"the host in {text!r} {problem}: write the node as {example}{port}")
 
 
 def calls_of(options: DriverOptions, params: Mapping[str, Any]) -> dict[str, Optional[list[Any]]]:

@@ -6,18 +6,19 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Mapping
+from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.times import seconds_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, list_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._names import loose_name, why_not_a_host
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import A_DAY, Spec
 
 POLICY_SPEC: Spec = {
     "accept_loss": {"type": "list", "elements": "str", "default": []},
     "absent_for": {"type": "str"},
     "allow_empty": {"type": "bool", "default": False},
-    "confirmation_interval": {"type": "float", "default": 2.0},
+    "confirmation_interval": {"type": "str", "default": "2"},
     "confirmations": {"type": "int", "default": 2},
     "drain": {"type": "bool", "default": False},
     "fence": {"type": "bool", "default": False},
@@ -34,12 +35,14 @@ POLICY_SPEC: Spec = {
 }
 _MAX_PRUNE = re.compile(r"[0-9]{1,9}|(?:100|[0-9]{1,2})%")
 _RANGES = (
-    ("absent_for", 0, 7 * A_DAY),
     ("confirmations", 1, 100),
-    ("confirmation_interval", 0, A_DAY),
     ("min_nodes", 0, 10**6),
     ("min_tolerance", 0, 1000),
 )
+_LONGEST = {"absent_for": 7 * A_DAY, "confirmation_interval": A_DAY}
+_DRIVER_SPECIFIC = ("accept_loss", "drain", "min_tolerance", "silent_is_dead")
+_WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
+_NAME = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+")
 _MISSING_LIVE = 300.0
 """Seconds for which a live member has to be missing from a source whose complete answers may lack some."""
 _MISSING_TABLE = 600.0
@@ -59,8 +62,9 @@ def policy_of(
     :raises OptionError: a value is out of its range.
     """
     values = {key: value for key, value in given.items() if value is not None}
-    if "absent_for" in values:
-        values["absent_for"] = seconds_of("policy.absent_for", values["absent_for"])
+    for key, longest in _LONGEST.items():
+        if key in values:
+            values[key] = duration_of(f"policy.{key}", values[key], most=longest)
     max_prune = str(values.get("max_prune", Policy.max_prune)).strip()
     if not _MAX_PRUNE.fullmatch(max_prune):
         raise OptionError("policy.max_prune", f"{max_prune!r} is neither a count nor a percentage such as '34%'")
@@ -79,11 +83,54 @@ def policy_of(
         **{
             **values,
             "max_prune": max_prune,
-            "scope": tuple(scope),
-            "protect": tuple(values.get("protect", ())),
-            "accept_loss": tuple(values.get("accept_loss", ())),
+            # Splitting "app@ *" at its blank would put every member in scope.
+            "scope": tuple(list_of(scope, at_blanks=False) or scope),
+            "protect": tuple(list_of(values.get("protect", ()))),
+            # The name of a queue may contain commas and blanks.
+            "accept_loss": tuple(pattern.lstrip().rstrip("\r\n") for pattern in values.get("accept_loss", ())),
         },
+        written_scope=tuple(scope),
         include_not_ready=bool(config.get("include_not_ready")),
         scope_of_nodes=of_nodes,
         absent_for_live=values.get("absent_for", _MISSING_LIVE if may_lack_live else 0.0),
     )
+
+
+def check_protect(patterns: Iterable[str], erlang_names: bool = False) -> None:
+    """Check that each pattern of ``protect`` can match a name.
+
+    :param erlang_names: whether the members are Erlang nodes, whose names have no port.
+    :raises OptionError: a pattern cannot, so that it would protect nothing.
+    """
+    for pattern in patterns:
+        problem = _why_matches_nothing(pattern, erlang_names)
+        if problem:
+            raise OptionError(
+                "policy.protect",
+                f"{pattern!r} can match no member, since it {problem}: write a name, a host or a pattern, such as "
+                "app@10.0.0.3, 10.0.0.3 or app@10.0.0.*",
+            )
+
+
+def _why_matches_nothing(pattern: str, erlang_names: bool) -> Optional[str]:
+    loose = loose_name(pattern)
+    example = _WILDCARD.sub("x", loose)
+    if not _NAME.fullmatch(example):
+        return "does not have the form of a name"
+    if erlang_names and why_not_a_host(pattern.rpartition("@")[2]) == "has a port":
+        return "has a port"
+    return why_not_a_host(loose.rpartition("@")[2]) if example == loose else None
+
+
+def policy_warnings(policy: Policy, whose: str, used: Collection[str] = ()) -> Iterator[str]:
+    """Yield a warning about each part of the policy that has no effect.
+
+    :param whose: the driver, for the message.
+    :param used: the driver-specific keys that the driver uses.
+    """
+    unused = [key for key in _DRIVER_SPECIFIC if key not in used and getattr(policy, key) != getattr(Policy, key)]
+    if unused:
+        yield f"{', '.join(f'policy.{key}' for key in unused)}: has no effect with {whose} and can be removed"
+    for pattern in policy.scope:
+        if " " in pattern:
+            yield f"policy.scope: {pattern!r} is read as one pattern with a blank in it: separate patterns with commas"

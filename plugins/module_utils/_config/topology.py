@@ -9,6 +9,8 @@ from __future__ import annotations
 from typing import Any, Callable, Collection, Mapping, Optional
 
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.section import check_values, filled_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of, time_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
     CALLS,
@@ -17,8 +19,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
     Spec,
     Topology,
     check_known,
-    check_values,
-    filled_in,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
@@ -132,7 +132,11 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
         driver_config_of,
         require_names,
     )
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import policy_of
+    from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import (
+        check_protect,
+        policy_of,
+        policy_warnings,
+    )
     from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 
     source = source_of(params)
@@ -144,13 +148,17 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     require_names(driver, options, source)
     options.check_source(driver_config, source.strategy, own)
     meant = driver_config[options.other_driver] if options.other_driver else None
+    policy = policy_of(params.get("policy") or {}, source.config, own.may_lack_live, options.keeps_table)
+    check_protect(policy.protect, options.erlang_names)
+    used = drivers.options_of(meant or driver).policy
     return Topology(
         source,
         meant or driver,
         drivers.options_of(meant).own(driver_config) if meant else driver_config,
-        policy_of(params.get("policy") or {}, source.config, own.may_lack_live, options.keeps_table),
+        policy,
         **calls_of(options, params),
         paused_until=pause_of(params.get("paused_until")),
+        warnings=tuple(policy_warnings(policy, f"driver {meant or driver!r}", used)),
     )
 
 
@@ -167,25 +175,14 @@ def watch_of(given: Any) -> Optional[bool]:
         raise OptionError("watch", f"{given!r} is not '{AUTO}', true or false") from None
 
 
-def check_watchable(strategy: str) -> None:
-    """
-    :raises OptionError: the strategy cannot be watched.
-    """
-    if not strategies.options_of(strategy).watchable:
-        can = " and ".join(repr(name) for name in strategies.NAMES if strategies.options_of(name).watchable)
-        raise OptionError(
-            "watch",
-            f"strategy {strategy!r} cannot be watched, only {can} can: set watch to auto or leave it out, and"
-            " interval to how often the source is to be asked",
-        )
+def fail_on_of(given: Collection[str]) -> list[str]:
+    """Parse the option ``fail_on``.
 
-
-def check_fail_on(words: Collection[str]) -> None:
+    :raises OptionError: a word is neither a verdict nor ``busy``.
     """
-    :raises OptionError: one of them is neither a verdict nor ``busy``.
-    """
+    words = list_of(given)
     if not words:
-        return
+        return words
     from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS
 
     known = (*VERDICTS, BUSY)
@@ -195,6 +192,7 @@ def check_fail_on(words: Collection[str]) -> None:
 
             hint = did_you_mean(str(word), known)
             raise OptionError("fail_on", f"{word!r} is none of {', '.join(known)}{hint}")
+    return words
 
 
 def pause_of(given: Optional[str]) -> Optional[float]:
@@ -202,8 +200,4 @@ def pause_of(given: Optional[str]) -> Optional[float]:
 
     :raises OptionError: it is no time.
     """
-    if not given:
-        return None
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.times import time_of
-
-    return time_of("paused_until", given)
+    return time_of("paused_until", given) if given else None

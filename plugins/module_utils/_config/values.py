@@ -1,60 +1,141 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Times and durations as people write them."""
+"""Parsers of typed option values: durations, points in time, and lists. Every option of a type uses the same one."""
 
 from __future__ import annotations
 
+import math
 import re
-from datetime import datetime
-from typing import Union
+from datetime import datetime, timedelta, timezone, tzinfo
+from itertools import groupby
+from typing import Any, Iterable, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 
-_TIME = re.compile(
-    r"(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d)?(?:\.\d+)? ?(?:(Z|UTC)|([+-]\d\d):?(\d\d)?)", re.ASCII | re.IGNORECASE
+_MINUTE, _HOUR, _DAY = 60, 3600, 86400
+# The units of Go's time.ParseDuration and of systemd.time(7), which also defines the length of a month and a year.
+_UNITS = {
+    **dict.fromkeys(("ns", "nsec"), 1e-9),
+    **dict.fromkeys(("us", "usec", "\u00b5s", "\u03bcs"), 1e-6),
+    **dict.fromkeys(("ms", "msec", "millisecond", "milliseconds"), 1e-3),
+    **dict.fromkeys(("s", "sec", "secs", "second", "seconds"), 1),
+    **dict.fromkeys(("m", "min", "mins", "minute", "minutes"), _MINUTE),
+    **dict.fromkeys(("h", "hr", "hrs", "hour", "hours"), _HOUR),
+    **dict.fromkeys(("d", "day", "days"), _DAY),
+    **dict.fromkeys(("w", "week", "weeks"), 7 * _DAY),
+    **dict.fromkeys(("month", "months"), 365.25 * _DAY / 12),
+    **dict.fromkeys(("y", "year", "years"), 365.25 * _DAY),
+}
+_PART = re.compile(r"([0-9]+\.?[0-9]*|\.[0-9]+) ?([a-z\u00b5\u03bc]+)(?:,? and |, | )?")
+_ISO_NUMBER = r"[0-9]+(?:[.,][0-9]+)?"
+_ISO_DURATION = re.compile(
+    "p"
+    + "".join(f"(?:(?P<{unit}>{_ISO_NUMBER}){unit[0]})?" for unit in ("y", "month", "w", "d"))
+    + "(?:t(?=.)"
+    + "".join(f"(?:(?P<{unit}>{_ISO_NUMBER}){unit})?" for unit in "hms")
+    + ")?"
 )
-_DURATION = re.compile(r"(\d{1,9}(?:\.\d+)?) ?(s|m|min|h|d)", re.ASCII)
-_UNITS = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400}
+_CLOCK = re.compile(r"([0-9]+):([0-5][0-9]):([0-5][0-9])")
+_DURATIONS = "write seconds such as 600, or a number with its unit such as 5s, 10m, 1h30m or 2d"
+
+_TIME = re.compile(
+    r"(?:(\d{4})([-/.])(\d\d?)\2(\d\d?)|(\d{4})(\d\d)(\d\d))"
+    r"(?:(?:T|,? )(\d\d?(?=:)|\d\d):?(\d\d)(?::?(\d\d)(?:[.,]\d+)?)?)? ?(?P<zone>.*)",
+    re.ASCII | re.IGNORECASE,
+)
+_OFFSET = re.compile(r"(?:Z|UTC|GMT)?(?:([+-])(\d\d?):?([0-5]\d)?)?(?: UTC)?", re.ASCII | re.IGNORECASE)
+_YEAR_LAST = re.compile(r"(\d\d?)[-/.](\d\d?)[-/.]\d\d(?:\d\d)?\b", re.ASCII)
+_TIMES = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone such as +01:00 or Europe/Berlin"
+
+# A comma in brackets belongs to a pattern, as in app@10.0.0.[1,2].
+_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
+
+
+def duration_of(option: str, given: Any, least: float = 0.0, most: float = math.inf) -> float:
+    """Parse a duration: a number of seconds, or a time span as Go, systemd or ISO 8601 write it.
+
+    :returns: seconds.
+    :raises OptionError: the value is not a duration, or is not between ``least`` and ``most`` seconds.
+    """
+    text = " ".join(str(given).split())
+    if re.search(r"[0-9] ?M(?![A-Za-z])", text) and not text.upper().startswith("P"):
+        raise OptionError(option, f"{given!r} is ambiguous, since systemd reads M as months: write m for minutes")
+    seconds = _seconds(text.lower())
+    if seconds is None or not math.isfinite(seconds):
+        raise OptionError(option, f"{given!r} is not a duration: {_DURATIONS}")
+    if not least <= seconds <= most:
+        allowed = f"at least {least:g}" if most == math.inf else f"between {least:g} and {most:.0f}"
+        raise OptionError(option, f"{given!r} is not {allowed} seconds")
+    return seconds
+
+
+def _seconds(text: str) -> Optional[float]:
+    try:
+        return float(text)
+    except ValueError:
+        pass
+    if text.startswith(("+", "-")):
+        seconds = _span(text[1:])
+        return -seconds if seconds and text[0] == "-" else seconds
+    return _span(text)
+
+
+def _span(text: str) -> Optional[float]:
+    if clock := _CLOCK.fullmatch(text):
+        parts = list(zip(clock.groups(), "hms"))
+    elif iso := _ISO_DURATION.fullmatch(text):
+        parts = [(number.replace(",", "."), unit) for unit, number in iso.groupdict().items() if number]
+    else:
+        parts = [] if _PART.sub("", text) else _PART.findall(text)
+    if not parts or any(unit not in _UNITS for _number, unit in parts):
+        return None
+    return round(sum(float(number) * _UNITS[unit] for number, unit in parts), 9)
 
 
 def time_of(option: str, given: str) -> float:
-    """
-    :param given: a date and a time of ISO 8601 with an offset from UTC.
+    """Parse a date, year first, with an optional time of day and zone. Without a zone it is UTC.
+
     :returns: seconds since 1970.
-    :raises OptionError: it is none, or there is no such time.
+    :raises OptionError: the value is not such a time, or is ambiguous.
     """
-    found = _TIME.fullmatch(given.strip())
+    text = " ".join(given.split())
+    if (year_last := _YEAR_LAST.match(text)) and max(map(int, year_last.groups())) <= 12:
+        raise OptionError(option, f"{given!r} is ambiguous, since the day or the month may come first: {_TIMES}")
+    found = _TIME.fullmatch(text)
     if found:
-        day, minute, second, _utc, hours, minutes = found.groups()
-        offset = f"{hours or '+00'}{minutes or '00'}"
+        year, month, day, *clock = (int(part) for part in found.groups()[:-1] if part and part.isdigit())
+        hour, minute, second = (*clock, 0, 0, 0)[:3]
         try:
-            return datetime.strptime(f"{day} {minute}{second or ':00'} {offset}", "%Y-%m-%d %H:%M:%S %z").timestamp()
-        except ValueError:
+            return datetime(year, month, day, hour, minute, second, tzinfo=_zone(found["zone"])).timestamp()
+        except (ValueError, LookupError, OSError, ImportError):
             pass
-    raise OptionError(
-        option, f"{given!r} is not a time: write it as 2026-12-24T18:00:00Z, or with an offset such as +01:00"
-    )
+    raise OptionError(option, f"{given!r} is not a time: {_TIMES}")
 
 
-def duration_of(option: str, given: str) -> float:
-    """
-    :param given: a number with its unit, such as 90s, 30m, 2h or 1d.
-    :returns: seconds.
-    :raises OptionError: it is none.
-    """
-    found = _DURATION.fullmatch(given.strip())
-    if not found or not float(found[1]):
-        raise OptionError(option, f"{given!r} is not a duration: write it as 90s, 30m, 2h or 1d")
-    return float(found[1]) * _UNITS[found[2]]
+def _zone(text: str) -> tzinfo:
+    """Parse an offset from UTC or the name of a zone. Abbreviations such as IST stand for several zones."""
+    if offset := _OFFSET.fullmatch(text):
+        sign, hours, minutes = offset.groups()
+        span = timedelta(hours=int(hours or 0), minutes=int(minutes or 0))
+        return timezone(-span if sign == "-" else span)
+    if "/" not in text:
+        raise ValueError(text)
+    from zoneinfo import ZoneInfo  # Python 3.8 lacks it
+
+    return ZoneInfo(text)
 
 
-def seconds_of(option: str, given: Union[str, float]) -> float:
+def list_of(given: Iterable[Any], at_blanks: bool = True) -> list[Any]:
+    """Split the texts of a list at commas, semicolons and line ends, strip them, and drop empty ones.
+
+    Ansible has already split a single text at its commas, and has kept the blanks. Entries that are not text stay.
+
+    :param at_blanks: whether a blank separates entries too.
     """
-    :param given: a number of seconds, or a duration as :func:`duration_of` takes it.
-    :raises OptionError: it is neither.
-    """
-    try:
-        return float(given)
-    except ValueError:
-        return duration_of(option, str(given))
+    entry = re.compile(_ENTRY % (r"\s" if at_blanks else r"\r\n"))
+    entries: list[Any] = []
+    for is_text, group in groupby(given, lambda one: isinstance(one, str)):
+        run = list(group)
+        entries += filter(None, map(str.strip, entry.findall(",".join(run)))) if is_text else run
+    return entries

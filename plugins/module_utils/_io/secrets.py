@@ -9,6 +9,7 @@ a result keeps.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping
 from typing import Any
 
@@ -17,8 +18,9 @@ MASK = "********"
 
 def mask(value: Any, secrets: Collection[str]) -> Any:
     """A copy of plain data whose texts are without these secrets. Keys, numbers, booleans and None stay as they are."""
+    texts = {text for secret in secrets if secret for text in spellings_of(secret)}
     # A secret may be a part of another one.
-    return _masked(value, sorted(filter(None, secrets), key=len, reverse=True))
+    return _masked(value, sorted(texts, key=len, reverse=True))
 
 
 def _masked(value: Any, secrets: Collection[str]) -> Any:
@@ -31,3 +33,16 @@ def _masked(value: Any, secrets: Collection[str]) -> Any:
     if isinstance(value, (list, tuple)):
         return [_masked(item, secrets) for item in value]
     return value
+
+
+def spellings_of(secret: str) -> list[str]:
+    """Return the secret without surrounding whitespace, and then as it is written if that differs.
+
+    An editor or ``ansible-vault`` adds a line end. But a cluster may have got its secret with the same line end.
+    """
+    return list(dict.fromkeys((secret.strip() or secret, secret)))
+
+
+def may_be_misread(secret: str) -> bool:
+    """Whether the secret looks like a number or a boolean, which YAML has rewritten unless it was in quotes."""
+    return re.fullmatch(r"-?(?:[0-9]+(?:\.[0-9]+)?(?:e[+-][0-9]+)?|inf|nan)|True|False", secret) is not None

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from fnmatch import fnmatchcase
-from typing import Iterator, Optional, Sequence
+from typing import Iterator, Mapping, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
     COMPLETE,
@@ -21,6 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
     Policy,
     minutes,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._names import loose_name
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import OTHER_MEMBERSHIP, may_not_leave
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
@@ -41,11 +42,12 @@ def prune_actions(
     """One decision for each undesired member that is linked to a desired node, in the order of their names."""
     candidates = []
     other_names = _other_names(discovery, observation)
+    unmatched = {loose_name(name): name for name in sorted(discovery.names - observation.members)}
     for name in sorted(undesired_members(discovery, observation)):
         verdict = (
             _exempt(name, observation, policy)
             or _refused_by_source(observation.listed_as(name, absence.known), name, discovery, policy, absence)
-            or _refused_alone(name, discovery, observation, policy, rules, other_names)
+            or _refused_alone(name, discovery, observation, policy, rules, other_names, unmatched)
             or _not_yet(name, observation, policy, absence)
         )
         if verdict and verdict.reason not in _WILL_GO:
@@ -85,11 +87,21 @@ def _exempt(name: str, observation: Observation, policy: Policy) -> Optional[Act
     names = observation.names_of(name)
     if policy.scope and not policy.in_scope(*names):
         return Action(KEEP, name, "out_of_scope", detail=f"policy.scope is {', '.join(policy.scope)}")
-    if any(fnmatchcase(own, pattern) for own in names for pattern in policy.protect):
+    if any(_protects(pattern, own) for own in names for pattern in policy.protect):
         return Action(KEEP, name, "protected", detail=f"policy.protect is {', '.join(policy.protect)}")
     if name in observation.views and observation.views[name].stopping:
         return Action(KEEP, name, "terminating", detail="it reports that it is stopping")
     return None
+
+
+def _protects(pattern: str, name: str) -> bool:
+    """Match generously: in any spelling, and a pattern without ``@`` also against the host alone."""
+    if fnmatchcase(name, pattern):
+        return True
+    loose = loose_name(pattern)
+    # Patterns are split at blanks, so a name that has blanks is matched word by word.
+    words = [loose_name(word) for word in name.split()]
+    return any(fnmatchcase(part, loose) for word in words for part in (word, word.rpartition("@")[2]))
 
 
 def _refused_by_source(
@@ -129,6 +141,7 @@ def _refused_alone(
     policy: Policy,
     rules: Rules,
     other_names: frozenset[str],
+    unmatched: Mapping[str, str],
 ) -> Optional[Action]:
     why_not = may_not_leave(observation, rules)
     if why_not:
@@ -140,6 +153,9 @@ def _refused_alone(
         return _refuse(
             name, "other_name", "a desired node's address answers by this name: check node_basename and mode"
         )
+    misspelt = _misspelt_as(observation.names_of(name), unmatched)
+    if misspelt:
+        return _refuse(name, "other_name", f"the source lists {misspelt!r}, which may mean it: correct that entry")
     unsteady = rules.is_unsteady(name, observation)
     if unsteady:
         return _refuse(name, *unsteady)
@@ -165,8 +181,9 @@ def _not_yet(name: str, observation: Observation, policy: Policy, absence: Absen
         return _refuse(
             name,
             "no_memory",
-            "members of a cluster that keeps a table are removed only by runs that have a memory: give the topology a "
-            "name, or name a folder for it (memory)",
+            absence.state_problem
+            or "members of a cluster that keeps a table are removed only by runs that have a memory: give the topology "
+            "a name, or name a folder for it (memory)",
         )
     needed = policy.absent_for_live if name in observation.alive else policy.absent_for
     listed_as = observation.listed_as(name, absence.known)
@@ -234,6 +251,23 @@ def _other_names(discovery: Discovery, observation: Observation) -> frozenset[st
     address."""
     found = (observation.unreachable.get(node.name) for node in discovery.nodes)
     return frozenset(why.answers_as for why in found if why and why.answers_as)
+
+
+def _misspelt_as(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
+    """Return a listed name that is another spelling of one of a member's names.
+
+    :param unmatched: the listed names that no member has, by their :func:`loose_name`.
+    """
+    for name in names:
+        listed = unmatched.get(loose_name(name))
+        if listed and listed not in names and not _differ_in_port(name, listed):
+            return listed
+    return None
+
+
+def _differ_in_port(one: str, other: str) -> bool:
+    """Whether both names have a port and the ports differ, so that they are two members on one host."""
+    return one.count(":") == other.count(":") == 1 and one.partition(":")[2] != other.partition(":")[2]
 
 
 def _confirmations(name: str, discoveries: Sequence[Discovery]) -> int:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Callable, Collection
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import BUSY, check_fail_on
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import BUSY, fail_on_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
 
@@ -18,7 +18,7 @@ def failing_on(words: Collection[str], run: Callable[[], Returned]) -> Returned:
     :raises OptionError: one of them is neither. Nothing was run.
     :raises RoundError: one of them holds at the end. The error has the whole result, with these words in ``failed_on``.
     """
-    check_fail_on(words)
+    words = fail_on_of(words)
     returned = run()
     found = [word for word in returned.values["verdict_reasons"] if word in words]
     if BUSY in words and returned.values.get("busy"):

@@ -11,7 +11,8 @@ import time
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_watchable, watch_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import watch_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import Source
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
@@ -28,11 +29,13 @@ _MOST_TRIES = 18  # 2 ** 17 s are more than a day
 
 @dataclass(frozen=True)
 class Pace:
-    """``duration`` and ``interval`` in seconds; an ``interval`` of None follows the time to live of what was found."""
+    """``duration`` and ``interval`` in seconds; an ``interval`` of None follows the time to live of what was found.
+    ``warnings`` name the options that have no effect."""
 
     duration: float = 0.0
     interval: Optional[float] = INTERVAL
     watch: bool = False
+    warnings: tuple[str, ...] = ()
 
     def pause(self, ttl: Optional[float]) -> float:
         """Seconds from the beginning of one full round to that of the next.
@@ -90,29 +93,21 @@ def pace_of(source: Source, params: Mapping[str, Any]) -> Pace:
     :param params: ``duration``, ``interval`` and ``watch``, as the argument spec returns them.
     :raises OptionError: a value is out of its range, or the strategy does not support it.
     """
-    duration = params["duration"]
-    if not 0 <= duration <= _A_YEAR:
-        raise OptionError("duration", f"{duration!r} is not between 0 and {_A_YEAR:.0f} seconds")
-    watch = watch_of(params["watch"])
-    if watch is None:
-        watch = options_of(source.strategy).watchable
-    elif watch:
-        check_watchable(source.strategy)
-    return Pace(duration, _interval(source, params["interval"]), watch)
+    duration = duration_of("duration", params["duration"], most=_A_YEAR)
+    interval = _interval(source, params["interval"])
+    wanted, can = watch_of(params["watch"]), options_of(source.strategy).watchable
+    if wanted and not can:
+        polled = f"watch: strategy {source.strategy!r} cannot be watched, so it is polled: set watch to auto"
+        return Pace(duration, interval, warnings=(polled,))
+    return Pace(duration, interval, can and wanted is not False)
 
 
 def _interval(source: Source, given: str) -> Optional[float]:
-    if given == TTL:
+    if str(given).strip().lower() == TTL:
         if not options_of(source.strategy).has_ttl:
             raise OptionError(
                 "interval",
                 f"'{TTL}' is for records of DNS, and strategy {source.strategy!r} has none: give seconds",
             )
         return None
-    try:
-        seconds = float(given)
-    except ValueError:
-        seconds = -1.0
-    if not _LEAST_INTERVAL <= seconds <= _A_DAY:
-        raise OptionError("interval", f"{given!r} is neither {_LEAST_INTERVAL} to {_A_DAY:.0f} seconds nor '{TTL}'")
-    return seconds
+    return duration_of("interval", given, _LEAST_INTERVAL, _A_DAY)

@@ -73,6 +73,7 @@ class Reconciler:
         if source.has_witness(topology.source.config):
             # The witness is only asked by a discovery that confirms another one.
             self._policy = replace(self._policy, confirmations=max(self._policy.confirmations, 2))
+        self._warnings = topology.warnings
         self._ask_source = ask
         self._memory = memory or Memory(topology)
         self._stages = Stages(driver, self._memory, _now)
@@ -81,7 +82,7 @@ class Reconciler:
     async def inspect(self) -> None:
         try:
             discovery, observation, todo = await self._read()
-            todo = self._within_claims(todo, discovery, observation, ())
+            todo = self._within_claims(todo, discovery, observation, (), reads_only=True)
             self.record.saw(discovery, observation, todo, self.driver.rules)
         finally:
             self.record.knows_of_others(self._memory.changes(), self._memory.holder())
@@ -104,8 +105,8 @@ class Reconciler:
     def _tell_what_is_remembered(self) -> None:
         self.record.remembers(self._memory.seen(self.record.members))
         self.memory_problems = self._memory.take_problems()
-        for problem in self.memory_problems:
-            self.record.warn(problem)
+        for warning in (*self._warnings, *self.memory_problems):
+            self.record.warn(warning)
 
     async def _round(self, number: int, check_mode: bool) -> bool:
         """:returns: whether another round may get further."""
@@ -263,12 +264,23 @@ class Reconciler:
         return await self._wait_until(discovery, done)
 
     def _within_claims(
-        self, todo: Plan, discovery: Discovery, observation: Observation, earlier: Sequence[Discovery]
+        self,
+        todo: Plan,
+        discovery: Discovery,
+        observation: Observation,
+        earlier: Sequence[Discovery],
+        reads_only: bool = False,
     ) -> Plan:
-        """The plan without the prunes of nodes that another topology of the same cluster lists."""
+        """The plan without the prunes of nodes that another topology of the same cluster lists.
+
+        :param reads_only: whether nothing of the plan is carried out. Then, and if the plan prunes nothing, a recent
+            index of the claims may stand in for the state files of all topologies.
+        """
         known = self._memory.table.known
         pruned = (action.node for action in todo.actions if PRUNE in (action.kind, action.refused))
         going = {observation.listed_as(name, known) for name in pruned}
+        if (reads_only or not todo.prunes) and not self._memory.may_be_claimed(going):
+            going = set()
         if not self._memory.look_for_claims(going, observation.members):
             return todo
         return self._plan(discovery, observation, earlier)

@@ -49,6 +49,8 @@ class Stages:
                 record.warn(f"paused in the middle of a round: {paused}")
                 break
             stage = await self._guarded(planned, record, look) if number else planned
+            if stage and not self._store_intent(stage, record):
+                break
             if stage:
                 outcomes.update(await self._perform(stage, desired, record))
             if under_way(outcomes):
@@ -65,17 +67,29 @@ class Stages:
             record.warn(f"{action.kind} of {action.node} was held back ({obstacle.reason}): {obstacle.detail}")
         return tuple(action for action in stage if action not in held_back)
 
-    async def _perform(self, stage: Stage, desired: Sequence[Node], record: RunRecord) -> Mapping[Action, Outcome]:
-        """An interruption is passed on to the driver, and what it finished before it ended is recorded."""
-        reported: dict[Action, Outcome] = {}
+    def _store_intent(self, stage: Stage, record: RunRecord) -> bool:
+        """Store what the stage is about to change.
+
+        :returns: whether the stage may be carried out. If not, the next plan has the reason.
+        """
         leaving = frozenset(action.node for action in stage if action.kind == PRUNE)
         others = self._memory.will_prune(leaving) if leaving else ()
         if others:
             record.warn(f"another run pruned {', '.join(sorted(others))} meanwhile, so this one makes a new plan")
-            return {}
-        keeps_table = self._driver.rules.keeps_table
-        if keeps_table:
-            self._memory.table.intends(stage[0].kind, stage[0].node, str(stage[0].observer))
+            return False
+        if not self._driver.rules.keeps_table:
+            return True
+        self._memory.table.intends(stage[0].kind, stage[0].node, str(stage[0].observer))
+        if leaving and not self._memory.folder:
+            # A removal that gets no answer may be carried out later, and the next run would not know of it.
+            self._memory.table.carried_out()
+            self._memory.did_not_prune(leaving)
+            return False
+        return True
+
+    async def _perform(self, stage: Stage, desired: Sequence[Node], record: RunRecord) -> Mapping[Action, Outcome]:
+        """An interruption is passed on to the driver, and what it finished before it ended is recorded."""
+        reported: dict[Action, Outcome] = {}
         try:
             with record.timed(stage[0].kind):
                 await self._driver.perform(stage, desired, reported.__setitem__)
@@ -85,7 +99,7 @@ class Stages:
             outcomes = {action: reported[action] for action in stage if action in reported}
             record.did(outcomes)
             self._remember(outcomes)
-            if keeps_table and outcomes and not under_way(outcomes):
+            if self._driver.rules.keeps_table and outcomes and not under_way(outcomes):
                 self._memory.table.carried_out()
         return outcomes
 

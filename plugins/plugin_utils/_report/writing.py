@@ -5,12 +5,15 @@
 
 from __future__ import annotations
 
+import math
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.now import utc_now
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import metrics, page
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
@@ -20,7 +23,7 @@ FILES_SPEC = {
     "page": {"type": "path"},
     "metrics": {"type": "path"},
     "title": {"type": "str", "default": "Clusters"},
-    "refresh": {"type": "int", "default": 0},
+    "refresh": {"type": "str", "default": "0"},
     "mode": {"type": "raw", "default": "0644"},
 }
 
@@ -53,10 +56,9 @@ def _files(
     readings: Sequence[TopologyReading], options: Mapping[str, Any], variables: Mapping[str, Any]
 ) -> Iterator[ReportFile]:
     mode = _mode(options["mode"])
-    if options["refresh"] < 0:
-        raise AnsibleActionFail(f"refresh: {options['refresh']} is not a number of seconds; 0 means never")
+    refresh = _refresh(options["refresh"])
     if options["page"]:
-        text = page.page(readings, options["title"], utc_now(), options["refresh"], _commands(variables))
+        text = page.page(readings, options["title"], utc_now(), refresh, _commands(variables))
         yield ReportFile(path_of(options["page"]), text, mode, page.timeless)
     if options["metrics"]:
         yield ReportFile(path_of(options["metrics"]), metrics.metrics(readings), mode, metrics.timeless)
@@ -75,6 +77,15 @@ def _written(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, Any]]:
     except OSError as error:
         problem = error.strerror
     raise AnsibleActionFail(f"{file.path} cannot be written: {problem}")
+
+
+def _refresh(given: str) -> int:
+    """Return the whole seconds after which a browser reloads the page."""
+    try:
+        return math.ceil(duration_of("refresh", given))
+    except OptionError as error:
+        problem = str(error)
+    raise AnsibleActionFail(problem)
 
 
 def _mode(mode: Any) -> int:

@@ -60,15 +60,15 @@ argument_specs:
         type: bool
       topology_duration:
         description:
-          - For how many seconds to continue after the first run. The default is 0, which is one run.
+          - How long to continue after the first run, such as V(1h). The default is 0, which is one run.
           - The task files of O(topology_on_join), O(topology_on_leave) and O(topology_on_verdict) are called at the end of this time.
-        type: float
+        type: str
       topology_interval:
-        description: With O(topology_duration), the seconds from one run to the next, or V(ttl) for the time to live of the DNS records.
+        description: With O(topology_duration), the time from one run to the next, or V(ttl) for the time to live of the DNS records.
         type: str
       topology_lock_timeout:
-        description: How many seconds to wait for another run that changes the cluster.
-        type: float
+        description: How long to wait for another run that changes the cluster.
+        type: str
       topology_memory:
         description: The folder in which the runs of this topology remember what those before them saw and did, or V(false).
         type: str
@@ -78,7 +78,7 @@ argument_specs:
       topology_watch:
         description:
           - With O(topology_duration), whether a run follows each change of the source at once. V(auto), the default, does so if the
-            source can be watched, which only the strategy C(kubernetes) supports. V(true) is an error for all other strategies.
+            source can be watched, which only the strategy C(kubernetes) supports. V(true) with another strategy polls and gives a warning.
         type: str
       topology_on_join:
         description:
@@ -126,8 +126,8 @@ argument_specs:
             default: false
       topology_own_variables:
         description:
-          - Patterns of your own variables whose names begin with C(topology_) or resemble a variable of the roles. Any other such
-            variable is an error, since nothing reads it.
+          - Patterns of your own variables whose names look like a typo of ours. Without it, a near miss of a C(topology_) variable, or
+            a nested key such as C(topology_prune), is an error. A near miss of another variable of the roles gives a warning.
         type: list
         elements: str
       topology_directory:

@@ -9,9 +9,9 @@
 
     - name: Record that the action succeeded
       ansible.builtin.set_fact:
-        __converge_problems: "{{ __converge_problems + [none] }}"
+        __converge_outcomes: "{{ __converge_outcomes + [none] }}"
 
   rescue:
     - name: Record that the action failed
       ansible.builtin.set_fact:
-        __converge_problems: "{{ __converge_problems + [ansible_failed_result.msg | default('a task failed', true)] }}"
+        __converge_outcomes: "{{ __converge_outcomes + [ansible_failed_result.msg | default('a task failed', true)] }}"

@@ -5,7 +5,7 @@
 # Nothing of it concerns most topologies, and each task that is left out takes its time for each of them all the same
 - name: Check the options of task files and of loops
   ansible.builtin.include_tasks: check.yml
-  when: __converge_given | length > 0 or topology_facts is defined or topology_duration | default(0, true) | float > 0
+  when: __converge_given | length > 0 or topology_facts is defined or __converge_loops
 
 - name: Converge the topology and run the task files of its events
   block:

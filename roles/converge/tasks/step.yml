@@ -13,6 +13,7 @@
            facts=topology_facts | default({}, true),
            memory=topology_memory | default(none),
            paused_until=topology_paused_until | default(none),
+           watch=topology_watch | default(none),
            learned=__converge_next.learned | default([]),
            max_rounds=topology_max_rounds | default(5),
            fail_on=topology_fail_on | default([], true),

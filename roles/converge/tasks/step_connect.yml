@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Clear the problems of the step before
   ansible.builtin.set_fact:
-    __converge_problems: []
+    __converge_outcomes: []
 
 - name: Perform each action
   ansible.builtin.include_tasks: action.yml
@@ -15,4 +15,4 @@
 
 - name: Record the step and its problems
   ansible.builtin.set_fact:
-    __converge_log: "{{ __converge_log + [{'step': __converge_next.step, 'problems': __converge_problems}] }}"
+    __converge_log: "{{ __converge_log + [{'step': __converge_next.step, 'problems': __converge_outcomes}] }}"

@@ -36,6 +36,7 @@ __converge_awaiting: >-
 
 # What is wrong with the options that only the role has; empty texts for what is right
 __converge_problems:
+  - "{{ __converge_duration if __converge_duration is string else '' }}"
   - >-
     {{ __converge_missing_files | map(attribute='key') | zip(__converge_missing_files | map(attribute='value'))
     | map('join', ': there is no file ') | join('; ') }}
@@ -44,9 +45,6 @@ __converge_problems:
   - >-
     {{ 'duration: is for drivers; with list_nodes_tasks, connect_tasks and disconnect_tasks run the playbook again and again instead, as the role
     selfheal.cluster.schedule does' if __converge_has_own_tasks and __converge_loops else '' }}
-  - >-
-    {{ 'watch: is for drivers; with list_nodes_tasks, connect_tasks and disconnect_tasks leave it out, or say auto for all topologies'
-    if __converge_has_own_tasks and topology_watch | default('auto', true) | string | lower not in ['auto', 'false', 'no', 'off', '0'] else '' }}
   - >-
     {{ 'lock_timeout: is for drivers; a run with list_nodes_tasks, connect_tasks and disconnect_tasks waits for no other one: it ends without a
     change while another one changes the cluster' if __converge_has_own_tasks and topology_lock_timeout is defined else '' }}
@@ -58,7 +56,8 @@ __converge_problems:
     if __converge_loops and 'on_awaiting_start' in __converge_given else '' }}
   - "{{ __converge_lacks_forks if __converge_loops and ansible_forks < ansible_play_hosts_all | length else '' }}"
 __converge_missing_files: "{{ __converge_files | dict2items | rejectattr('value', 'file') }}"
-__converge_loops: "{{ topology_duration | default(0, true) | float > 0 }}"
+__converge_duration: "{{ topology_duration | default(0, true) | selfheal.cluster.seconds('duration', strict=false) }}"
+__converge_loops: "{{ __converge_duration is number and __converge_duration > 0 }}"
 __converge_together: [list_nodes_tasks, connect_tasks, disconnect_tasks]
 __converge_missing: "{{ __converge_together | reject('in', __converge_given) }}"
 __converge_lacks: "{{ __converge_missing | join(' and ') }}: is required too, with {{ __converge_together | select('in', __converge_given) | join(' and ') }}"

@@ -30,8 +30,8 @@ argument_specs:
         type: str
         default: Clusters
       report_refresh:
-        description: After how many seconds browsers load the page again. V(0) is for never.
-        type: int
+        description: After what time browsers load the page again, such as V(30s). V(0) is for never.
+        type: raw
         default: 0
       report_mode:
         description: The permissions of both files, as an octal number in quotes.

@@ -25,12 +25,12 @@ options:
   inventory:
     description:
       - The files that name the topologies, the same that the playbook C(selfheal.cluster.converge) is given
-        with C(-i). Of a directory, its files that end in C(.cluster.yml) or C(.cluster.yaml).
+        with C(-i). Of a directory, its YAML files that name the plugin C(selfheal.cluster.nodes).
       - Templates in C(strategy) and C(config) can use lookups. Their other options are not looked at.
       - They are read when the rulebook starts.
       - Give this or O(topologies).
     type: list
-    elements: path
+    elements: str
   topologies:
     description:
       - The topologies themselves, from name to options, as in such a file. Only C(strategy) and C(config) matter.
@@ -38,7 +38,7 @@ options:
     type: dict
   interval:
     description:
-      - Seconds between two discoveries where no watch reports a change sooner, from V(0.1) to V(86400).
+      - The time between two discoveries where no watch reports a change sooner, from V(100ms) to V(1d).
       - V(ttl) follows the time to live of the records, with the strategies that ask DNS.
       - A discovery that was not complete is made again sooner.
     type: str
@@ -46,22 +46,22 @@ options:
   watch:
     description:
       - Whether the sources are watched, so that a change is reported at once. V(auto) watches each source that can be
-        watched, which only strategy C(kubernetes) has. V(true) is an error where a source cannot be watched.
+        watched, which only strategy C(kubernetes) has. V(true) polls a source that cannot be watched, with a warning.
     type: str
     default: auto
   pause:
     description:
-      - Seconds after an event in which there is no other one for the same topology. Changes in that time are reported
+      - The time after an event in which there is no other one for the same topology. Changes in that time are reported
         together at its end.
-    type: float
-    default: 5
+    type: str
+    default: "5"
   repeat:
     description:
-      - Seconds after the last event of a topology after which an event V(unchanged) repeats the current nodes. The
+      - The time after the last event of a topology after which an event V(unchanged) repeats the current nodes. The
         members of a cluster can lose one another without any change in the source.
       - V(0) is never.
-    type: float
-    default: 0
+    type: str
+    default: "0"
 notes:
   - An event has these keys.
   - C(topology), the name of the topology.

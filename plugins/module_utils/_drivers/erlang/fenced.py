@@ -22,7 +22,7 @@ class FencedOpener(Opener):
 
     def __init__(self, topology: Topology) -> None:
         super().__init__(topology)
-        self.fence = Fence(self._cookie)
+        self.fence = Fence(self._cookies[0])
         self.fenced: set[str] = set()
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:

@@ -62,7 +62,9 @@ class EtcdMembers:
         self.seconds: float = config["timeout"]
         self._port: int = config["client_port"]
         self._peer_port: int = config["peer_port"]
-        self._access = Access(tls_of(config), config["username"], config["password"])
+        # A YAML block and ansible-vault end a value with a line end.
+        password = config["password"] and config["password"].rstrip("\r\n")
+        self._access = Access(tls_of(config), config["username"], password)
         self._gateways: dict[tuple[str, int], Gateway] = {}
         self._places: dict[str, Gateway] = {}
         self._lost = frozenset(number.strip().lower() for number in config["lost"] or ())

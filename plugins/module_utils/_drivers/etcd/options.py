@@ -41,5 +41,7 @@ OPTIONS = DriverOptions(
         "tls": TLS,
         "username": Option(),
     },
+    port_option="client_port",
+    policy=("drain", "min_tolerance"),
     keeps_table=True,
 )

@@ -9,5 +9,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import DriverOptions, Option
 
 OPTIONS = DriverOptions(
-    {**BEAM, "grow": Option("bool", default=False)}, erlang_names=True, keeps_table=True, check_source=check_source
+    {**BEAM, "grow": Option("bool", default=False)},
+    erlang_names=True,
+    port_option="port",
+    policy=("accept_loss", "drain", "min_tolerance", "silent_is_dead"),
+    keeps_table=True,
+    check_source=check_source,
 )

@@ -95,6 +95,8 @@ def claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now:
             if content.endswith(b"}") and not any(name in content for name in wanted):
                 continue
             state = decoded(content, now)
+        except (FileNotFoundError, NotADirectoryError):
+            continue  # its first run has not written it yet
         except (OSError, ValueError):
             if was_written_within(_A_DAY, place, now):
                 yield from (Claim(name, os.path.basename(place), _UNREADABLE.format(place)) for name in names)

@@ -51,7 +51,7 @@ def folder_of(given: Optional[str], topology: Topology) -> Optional[str]:
 def _digest(topology: Topology) -> str:
     config = topology.source.config
     source = {name: config.get(name) for name in options_of(topology.source.strategy).source}
-    scope = topology.policy.scope
+    scope = topology.policy.written_scope or topology.policy.scope
     identity: list[Any] = [topology.name, topology.source.strategy, source, topology.driver, scope]
     return hashlib.sha256(json.dumps(identity, sort_keys=True).encode()).hexdigest()[:16]
 

@@ -23,6 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence
 from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Change, MemorySeen, RunEvent
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.changes import changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.claims import claim
+from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.claims_index import may_be_claimed
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.folder import (
     MemoryProblem,
     folder_of,
@@ -80,6 +81,7 @@ class Memory:
         self._place = outside.file(folder, topology.name, self._warn) if folder else None
         self._file = self._place  # None while it cannot be used
         self._is_ahead = False  # of the file
+        self._file_problem = ""
         self._state = Remembered(topology.name)
         try:
             self._state = (self._file.read(self._clock()) if self._file else None) or self._state
@@ -147,7 +149,12 @@ class Memory:
         now = self._clock()
         found = self._absences(self._state).absence(now.seconds)
         clock = (lambda ago: utc(now.wall - ago)) if self._file else None
-        return replace(found, claimed=self._claimed, known=self._state.known, clock=clock)
+        problem = "" if self._file else self._file_problem
+        return replace(found, claimed=self._claimed, known=self._state.known, clock=clock, state_problem=problem)
+
+    def may_be_claimed(self, names: AbstractSet[str]) -> bool:
+        """Return False if, a few seconds ago, no other topology claimed any of these nodes."""
+        return bool(self._place and names and may_be_claimed(self._place.folder, names))
 
     def look_for_claims(self, names: AbstractSet[str], members: AbstractSet[str]) -> bool:
         """Find out which of these nodes another topology of this cluster lists.
@@ -352,6 +359,7 @@ class Memory:
         """Go on with what the file says, if it can be read at least, and with what it lacks."""
         self._warn(f"{problem}; {_UNWRITTEN}")
         self._file = None
+        self._file_problem = f"the removal cannot be recorded, so it waits until this is fixed: {problem}"
         found = None
         with contextlib.suppress(MemoryProblem):
             found = self._place.read(self._clock()) if self._place else None

@@ -12,6 +12,7 @@ import stat
 from typing import Iterator, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.saved_text import text_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.parse import NAME, parse
 
 _MAX_BYTES = 1024 * 1024
@@ -82,7 +83,7 @@ def _at_once(path: str, flags: int) -> int:
 def _parsed(path: str, content: bytes) -> list[str]:
     try:
         # Whatever encoding the comments have, the names of hosts are ASCII.
-        hosts = parse(content.decode("latin-1"))
+        hosts = parse(text_of(content))
     except DiscoveryError as error:
         raise DiscoveryError(f"{path}, {error}") from None
     if not hosts:

@@ -17,6 +17,7 @@ from typing import Callable, Optional
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import decode
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, TermError
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import spellings_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_node_name
 
 MAX_BYTES = 2048
@@ -57,10 +58,15 @@ def reader(secret: Optional[str]) -> NodeOf:
     if secret is None:
         return node_of_plain
     try:
-        key = hashlib.sha256(secret.encode()).digest()
+        keys = [hashlib.sha256(text.encode()).digest() for text in spellings_of(secret)]
     except UnicodeEncodeError:
         raise OptionError("config.secret", "cannot be encoded in UTF-8") from None
-    decrypt = _aes_256_cbc(key)
+    ciphers = [_aes_256_cbc(key) for key in keys]
+
+    def decrypt(iv: bytes, encrypted: bytes) -> Optional[bytes]:
+        plains = (cipher(iv, encrypted) for cipher in ciphers)
+        return next((plain for plain in plains if plain and plain.startswith(_PRELUDE)), None)
+
     return lambda packet: node_of_encrypted(packet, decrypt)
 
 

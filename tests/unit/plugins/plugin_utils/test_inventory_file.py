@@ -49,9 +49,6 @@ OWN = ["lists", "delete", []]
         ({**STATIC, "driver": "ejabberd", "connect": OWN}, "connect: is not for driver 'ejabberd'"),
         ({**STATIC, **TASKS, "connect": [TEMPLATE]}, "connect: is not for tasks in the place of a driver"),
         ({**STATIC, **TASKS, "policy": {"fence": True}}, "policy.fence: is not for tasks in the place of a driver"),
-        # H4
-        ({**STATIC, "watch": True}, "watch: strategy 'static' cannot be watched, only 'kubernetes' can"),
-        ({"strategy": "dns", "watch": "yes"}, "watch: strategy 'dns' cannot be watched"),
         ({**STATIC, "fail_on": ["spilt"]}, "fail_on: 'spilt' is none of discovery_failed, "),
         ({**STATIC, "fail_on": [TEMPLATE, "spilt"]}, "; did you mean split?"),
         ({**STATIC, "watch": "maybe"}, "watch: 'maybe' is not 'auto', true or false"),

@@ -46,7 +46,16 @@ def _run(script: str, *arguments: str) -> list[str]:
 
 def test_a_static_topology_loads_what_it_needs_and_nothing_else() -> None:
     imported, discovered = _run(_SCRIPT)
-    core = {"_config.topology", "_errors", "_model", "_names", "_options", "_strategies.registry"}
+    core = {
+        "_config.section",
+        "_config.topology",
+        "_config.values",
+        "_errors",
+        "_model",
+        "_names",
+        "_options",
+        "_strategies.registry",
+    }
     plugin = {
         "inventory.nodes",
         *(f"plugin_utils.{name}" for name in ("_ahead", "_garbage", "_options")),

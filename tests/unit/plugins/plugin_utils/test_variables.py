@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""H3: a variable that nothing reads, since its name is misspelt."""
+"""A variable that nothing reads, since its name is misspelt."""
 
 from __future__ import annotations
 
@@ -10,18 +10,20 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible.utils.display import Display
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import (
     TOPOLOGY,
     WORDS,
-    problem_of,
+    check_variables,
+    warn_of_typos,
 )
 
 ROOT = Path(__file__).parents[4]
 IN_POLICY = "in the topology's file, or in topology_policy with all its other keys?"
 
 
-def lines_of(*names: str, own: object = (), of_topology: bool = True) -> list[str]:
-    problem = problem_of("topology 'chat'", names, lambda: own, of_topology)
+def lines_of(*names: str, own: object = ()) -> list[str]:
+    problem = check_variables("topology 'chat'", names, lambda: own)
     return problem.splitlines()[1:] if problem else []
 
 
@@ -31,9 +33,10 @@ def lines_of(*names: str, own: object = (), of_topology: bool = True) -> list[st
         ("topology_polcy", "is not a variable of a topology; did you mean topology_policy?"),
         ("topology_max_round", "is not a variable of a topology; did you mean topology_max_rounds?"),
         ("topology_Policy", "is not a variable of a topology; did you mean topology_policy?"),
-        ("topology_quantum_flux", "is not a variable of a topology"),
-        ("topology_", "is not a variable of a topology"),
-        ("topology_owner", "is not a variable of a topology"),
+        ("topology_policies", "did you mean topology_policy?"),
+        ("topology_prune", f"the key prune {IN_POLICY}"),
+        ("topology_protected", f"the key protect {IN_POLICY}"),
+        ("topology_cookie", f"the key cookie {IN_POLICY.replace('policy', 'driver_config')}"),
         ("topolgy_policy", "did you mean topology_policy?"),
         ("topology-policy", "did you mean topology_policy?"),
         ("TOPOLOGY_POLICY", "did you mean topology_policy?"),
@@ -54,6 +57,18 @@ def lines_of(*names: str, own: object = (), of_topology: bool = True) -> list[st
             )
         ),
         ("topology.driver_config.tls.ca", f"the key tls.ca {IN_POLICY.replace('policy', 'driver_config')}"),
+    ],
+)
+def test_near_miss_of_a_topology_variable_is_an_error(name: str, expected: str) -> None:
+    (line,) = lines_of(name, "topology_policy", "inventory_hostname")
+    assert line.startswith(f"{name}: ")
+    assert line.endswith(expected)
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("report_pages", "did you mean report_page?"),
         ("report_pge", "did you mean report_page?"),
         ("report_paeg", "did you mean report_page?"),
         ("report_metrcs", "did you mean report_metrics?"),
@@ -66,15 +81,17 @@ def lines_of(*names: str, own: object = (), of_topology: bool = True) -> list[st
         ("converge_togehter", "did you mean converge_together?"),
     ],
 )
-def test_a_misspelt_variable_is_told_with_the_nearest_name(name: str, expected: str) -> None:
-    (line,) = lines_of(name, "topology_policy", "inventory_hostname")
-    assert line.startswith(f"{name}: ")
-    assert line.endswith(expected)
+def test_near_miss_of_a_role_variable_is_a_warning(name: str, expected: str, monkeypatch) -> None:
+    shown = []
+    monkeypatch.setattr(Display(), "warning", shown.append)
+    assert lines_of(name) == []
+    assert [name in warning and expected in warning for warning in shown] == [True]
 
 
 @pytest.mark.parametrize(
     "name",
     [
+        *(f"topology_{word}" for word in ("zone", "role", "site", "rack", "tier", "size", "owner", "config_dir", "")),
         *("topology", "topologies", "topological_order", "my_topology_policy", "__topology_x"),
         *("report_for_the_boss", "schedule_of_trains", "converge_lens", "reports", "repo_page", "__converge_log"),
         *("report_path", "report_date", "report_name", "report_file", "report_time", "report_code", "report_node"),
@@ -85,36 +102,31 @@ def test_a_misspelt_variable_is_told_with_the_nearest_name(name: str, expected: 
     ],
 )
 def test_ordinary_words_and_what_is_internal_are_nobodys_business(name: str) -> None:
-    assert lines_of(name) == []
+    assert lines_of(name) == warn_of_typos([name]) == []
 
 
 def test_there_is_one_line_for_each_variable_and_one_message_that_says_what_to_do() -> None:
-    problem = problem_of("topology 'chat'", ["topology_polcy", "report_pge", "topology_driver"])
+    problem = check_variables("topology 'chat'", ["topology_polcy", "topology_confg", "topology_driver"])
     assert problem is not None
     head, *lines = problem.splitlines()
     assert head.startswith("topology 'chat': these variables are unknown")
     assert "topology_own_variables" in head
-    assert [line.partition(":")[0] for line in lines] == ["report_pge", "topology_polcy"]
+    assert [line.partition(":")[0] for line in lines] == ["topology_confg", "topology_polcy"]
 
 
 def test_variables_of_ones_own_are_allowed_by_globs() -> None:
-    names = ("topology_owner", "topology_team_a", "report_pages", "topology_polcy")
-    (line,) = lines_of(*names, own=("topology_owner", "topology_team_*", "report_pages"))
+    (line,) = lines_of("topology_cookie", "topology_names", "topology_polcy", own=("topology_cookie", "topology_n*"))
     assert line.startswith("topology_polcy: ")
+    assert warn_of_typos(["report_pages", "schedule_nam"], lambda: ["report_*"]) == ["schedule_nam"]
 
 
-def test_where_no_topology_is_meant_only_the_words_count() -> None:
-    (line,) = lines_of("topology_polcy", "topolgy_policy", "schedule_nam", of_topology=False)
-    assert line == "schedule_nam: did you mean schedule_name?"
-
-
-@pytest.mark.parametrize(("own", "left"), [(["topology_a*"], 1), ("topology_a*, topology_b", 0), (None, 2)])
+@pytest.mark.parametrize(("own", "left"), [(["topology_p*"], 1), ("topology_p*, topology_cookie", 0), (None, 2)])
 def test_globs_come_as_a_list_or_from_the_command_line(own: object, left: int) -> None:
-    assert len(lines_of("topology_ab", "topology_b", own=own)) == left
+    assert len(lines_of("topology_prune", "topology_cookie", own=own)) == left
 
 
 def test_the_globs_which_may_be_a_template_are_not_asked_for_where_all_is_known() -> None:
-    assert problem_of("x", ["topology_policy"], lambda: pytest.fail("asked")) is None
+    assert check_variables("x", ["topology_policy"], lambda: pytest.fail("asked")) is None
 
 
 def options_of(role: str) -> set[str]:

@@ -9,6 +9,7 @@ import os
 from typing import Any, Mapping, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.saved_text import text_of
 
 _MAX_BYTES = 4096
 
@@ -56,7 +57,11 @@ def _read(path: str) -> Optional[str]:
         return None
     except OSError as error:
         raise OptionError(option, f"cannot read {path!r}: {error.strerror}") from None
-    cookie = content.decode("latin-1").rstrip("\r\n")
-    if not cookie or len(content) > _MAX_BYTES or "\n" in cookie:
+    lines = [line for line in text_of(content).split("\n") if line.strip()]
+    if len(content) > _MAX_BYTES:
+        raise OptionError(option, f"{path!r} is larger than {_MAX_BYTES} bytes, so it is not a cookie file")
+    if len(lines) != 1:
         raise OptionError(option, f"{path!r} does not contain exactly one line with a cookie")
-    return cookie
+    if any(character > "\xff" for character in lines[0]):
+        raise OptionError(option, f"{path!r} has characters that an Erlang cookie cannot have")
+    return lines[0]

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import cookie_of
@@ -12,8 +13,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls import tls_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import CookieRejected
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import may_be_misread, spellings_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+
+_QUOTE_IT = (
+    "driver_config.cookie looks like a number or a boolean, and the node has another cookie: quote it, since YAML "
+    "rewrites such a value, for example by dropping zeros"
+)
 
 
 class Opener:
@@ -25,7 +33,7 @@ class Opener:
 
     def __init__(self, topology: Topology) -> None:
         self._config = topology.driver_config
-        self._cookie = cookie_of(self._config)
+        self._cookies = spellings_of(cookie_of(self._config))
         self._tls = tls_of(self._config)
         self._transport = _transport_of(topology)
 
@@ -39,7 +47,16 @@ class Opener:
         :param calls: the first ones, which are sent with the handshake.
         :raises UnreachableError: it cannot be reached.
         """
-        return await self._open_with(self._cookie, node, calls)
+        *others, last = self._cookies
+        for cookie in others:
+            with contextlib.suppress(CookieRejected):
+                return await self._open_with(cookie, node, calls)
+        try:
+            return await self._open_with(last, node, calls)
+        except CookieRejected:
+            if self._config["cookie"] and may_be_misread(last):
+                raise CookieRejected(_QUOTE_IT) from None
+            raise
 
     def renew(self) -> None:
         """Discard cached data that may be stale in a new round."""

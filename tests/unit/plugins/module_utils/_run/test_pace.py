@@ -32,9 +32,10 @@ def test_what_was_written_as_a_boolean_still_is_one(watch: Any) -> None:
 
 @pytest.mark.parametrize("duration", [0.0, 60.0])
 @pytest.mark.parametrize("strategy", ["dns", "static"])
-def test_true_is_an_error_where_it_cannot_be_watched_loop_or_no_loop(strategy: str, duration: float) -> None:
-    with pytest.raises(OptionError, match=f"watch: strategy '{strategy}' cannot be watched, only 'kubernetes' can"):
-        watches(strategy, True, duration)
+def test_true_polls_with_one_warning_where_it_cannot_be_watched(strategy: str, duration: float) -> None:
+    pace = pace_of(Source("chat", strategy, {}, True), {"duration": duration, "interval": "1m", "watch": True})
+    assert (pace.watch, pace.interval) == (False, 60)
+    assert [strategy in warning and "polled" in warning for warning in pace.warnings] == [True]
 
 
 def test_any_other_word_is_an_error() -> None:

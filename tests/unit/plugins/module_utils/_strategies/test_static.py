@@ -61,7 +61,7 @@ def test_an_empty_list_is_complete() -> None:
         (["app@a", 7], "config.nodes[1]", "7 is not a node name"),
         ([["app@a"]], "config.nodes[0]", "['app@a'] is not a node name"),
         (["app@a b"], "config.nodes[0]", "'app@a b' is not a node name"),
-        ([""], "config.nodes[0]", "'' is not a name"),
+        ([""], "config.nodes[0]", "is empty"),
         ([{}], "config.nodes[0].name", "is required"),
         ([{"name": None}], "config.nodes[0].name", "is required"),
         ([{"name": "a b"}], "config.nodes[0].name", "'a b' is not a name: "),

@@ -21,7 +21,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.times import duration_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.remembered import Pause
 

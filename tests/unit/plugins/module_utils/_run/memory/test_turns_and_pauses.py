@@ -18,8 +18,6 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.times import duration_of, time_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.folder import MemoryProblem
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.remembered import Pause
@@ -155,39 +153,3 @@ def test_the_later_of_two_pauses_holds(tmp_path: Path) -> None:
     runs.memory().pause(None)
     runs.clock.passes(2 * 3600)
     assert runs.converge(names(1, 2, 3))["memory"]["paused"] is None
-
-
-@pytest.mark.parametrize(
-    ("given", "seconds"),
-    [
-        ("2027-01-15T08:00:00Z", 1_800_000_000),
-        ("2027-01-15 08:00Z", 1_800_000_000),
-        ("2027-01-15T09:00:00.000+01:00", 1_800_000_000),
-        ("2027-01-15 03:00:00 -0500", 1_800_000_000),
-        ("2027-01-15 08:00:00+00:00", 1_800_000_000),
-    ],
-)
-def test_a_time_with_its_offset_is_read(given, seconds) -> None:
-    assert time_of("paused_until", given) == seconds
-
-
-@pytest.mark.parametrize(
-    "given",
-    ["", "tomorrow", "2027-01-15", "2027-01-15 08:00", "2027-02-30T08:00:00Z", "15.01.2027 08:00Z"],
-)
-def test_a_time_that_could_mean_several_moments_or_none_is_an_error(given) -> None:
-    with pytest.raises(OptionError, match="paused_until: .* is not a time: write it as 2026-12-24T18:00:00Z"):
-        time_of("paused_until", given)
-
-
-@pytest.mark.parametrize(
-    ("given", "seconds"), [("90s", 90), ("30m", 1800), ("30 min", 1800), ("2h", 7200), ("1.5d", 129600)]
-)
-def test_a_duration(given, seconds) -> None:
-    assert duration_of("for", given) == seconds
-
-
-@pytest.mark.parametrize("given", ["", "2", "0h", "-1h", "2 hours ago", "h"])
-def test_no_duration(given) -> None:
-    with pytest.raises(OptionError, match="for: .* is not a duration: write it as 90s, 30m, 2h or 1d"):
-        duration_of("for", given)

@@ -1,0 +1,28 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A state directory whose disk fills up at the moment when a run stores its intent."""
+
+from __future__ import annotations
+
+import errno
+import json
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from unittest import mock
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory import state_file
+
+
+@contextmanager
+def full_at_intent() -> Iterator[None]:
+    replace_file = state_file.replace_file
+
+    def write(path: str, content: bytes, synced: bool = False) -> None:
+        if json.loads(content)["intent"]:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+        replace_file(path, content, synced)
+
+    with mock.patch.object(state_file, "replace_file", write):
+        yield

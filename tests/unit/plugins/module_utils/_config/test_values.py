@@ -1,0 +1,184 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Durations, points in time and lists, as people write them."""
+
+from __future__ import annotations
+
+import pytest
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, time_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
+from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._options import DURATION
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
+
+DURATIONS = {
+    0: [0, "0", "0s", "0h", "PT0S"],
+    0.5: [0.5, ".5s", "500ms", "500 msec", "500000us", "500000\u00b5s", "PT0,5S", "500000000ns"],
+    600: [600, "600", " 600\n", "6e2", "+10m", "10m", "10 min", "10 Minutes", "600S", "PT10M", "pt10m", "00:10:00"],
+    5400: ["1h30m", "1.5h", "1h 30min", "30m1h", "1 hour, 30 minutes", "1 hour and 30 mins", "1H30m", "PT1H30M"],
+    93600: ["1d2h", "1 day 2 hr", "P1DT2H"],
+    604800: ["1w", "7d", "1 week", "P1W"],
+}
+
+
+def topology(**params):
+    """Validate the options as a module does."""
+    given = {"strategy": "static", "config": {"nodes": ["app@10.0.0.1"]}, **params}
+    validated = ArgumentSpecValidator(TOPOLOGY_SPEC).validate(given)
+    assert not validated.error_messages
+    return topology_of(validated.validated_parameters)
+
+
+@pytest.mark.parametrize(("seconds", "given"), [(key, one) for key, texts in DURATIONS.items() for one in texts])
+def test_duration_is_parsed(seconds, given):
+    assert duration_of("timeout", given) == seconds
+
+
+@pytest.mark.parametrize(
+    "given", ["", "soon", "h", "2 hours ago", "1h30", "10:00", "1,5s", "5 x", "P", "PT", "P1H", "nan", "inf", True]
+)
+def test_wrong_duration_names_the_value_and_an_accepted_form(given):
+    with pytest.raises(OptionError, match="1h30m") as error:
+        duration_of("timeout", given)
+    assert str(error.value).startswith(f"timeout: {given!r} ")
+
+
+@pytest.mark.parametrize(
+    ("given", "fact"), [("10M", "ambiguous"), ("-1h", "between 0 and 60"), ("2m", "between 0 and 60")]
+)
+def test_ambiguous_or_out_of_range_duration_is_refused(given, fact):
+    with pytest.raises(OptionError, match=fact):
+        duration_of("timeout", given, most=60)
+
+
+def test_every_option_of_strategies_and_drivers_that_takes_a_time_is_a_duration():
+    every = [*map(strategies.options_of, strategies.NAMES), *map(drivers.options_of, drivers.NAMES)]
+    kinds = {(name, option.type) for options in every for name, option in options.options.items()}
+    assert {name for name, kind in kinds if kind in (DURATION, "float")} == {"timeout", "backup_timeout", "listen"}
+    assert "float" not in {kind for _name, kind in kinds}
+
+
+def test_durations_reach_the_topology_as_seconds():
+    found = topology(
+        strategy="dns",
+        config={"query": "app.test", "node_basename": "app", "timeout": "1500ms"},
+        driver_config={"timeout": "5s"},
+        policy={"absent_for": "0s", "confirmation_interval": "PT1M"},
+    )
+    assert (found.source.config["timeout"], found.driver_config["timeout"]) == (1.5, 5)
+    assert (found.policy.absent_for_live, found.policy.confirmation_interval) == (0, 60)
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        *("2027-01-15 08:00", "2027-01-15T08:00:00", "2027-1-15 8:00", "2027/01/15 08:00 UTC", "20270115T080000Z"),
+        *("2027-01-15t08:00z", "2027-01-15T09:00:00.000+01:00", "2027-01-15 03:00:00 -0500", "2027-01-15 09:00 +01"),
+        *("2027-01-15 09:00 Europe/Berlin", "2027-01-15 08:00:00 +0000 UTC", " 2027-01-15  08:00 GMT\n"),
+    ],
+)
+def test_time_is_parsed(given):
+    assert time_of("paused_until", given) == 1_800_000_000
+
+
+def test_date_alone_is_midnight_utc():
+    assert time_of("paused_until", "2027-01-15") == 1_800_000_000 - 8 * 3600
+
+
+@pytest.mark.parametrize(
+    ("given", "fact"),
+    [
+        *((text, "is ambiguous") for text in ("01/02/2027", "1.2.2027 18:00", "01-02-27")),
+        *((text, "is not a time") for text in ("tomorrow", "2027-02-30", "24.01.2027", "2027-01-15 6:00 pm")),
+        *((text, "is not a time") for text in ("2027-01-15 08:00 IST", "2027-01-15 08:00 No/Where", "2027-01-15 18")),
+    ],
+)
+def test_wrong_time_names_the_cause_and_an_accepted_form(given, fact):
+    with pytest.raises(OptionError, match=f"{fact}.* 2027-01-24 18:00"):
+        time_of("paused_until", given)
+
+
+@pytest.mark.parametrize("given", ["a@h, b@h", "a@h,b@h", "a@h ;b@h", "a@h\nb@h\n", ["a@h, b@h"], [" a@h", "b@h "]])
+def test_list_may_be_one_text(given):
+    found = topology(config={"nodes": given}, policy={"scope": given, "protect": given})
+    assert found.source.config["nodes"] == ["a@h", "b@h"]
+    assert found.policy.scope == found.policy.protect == ("a@h", "b@h")
+
+
+def test_other_lists_may_be_one_text():
+    config = {"query": "app.test", "node_basename": "app", "types": "A, AAAA", "nameservers": "::1, 127.0.0.1"}
+    found = topology(strategy="dns", config=config, driver="rabbitmq", policy={"accept_loss": "queue:a b, stream:*"})
+    assert (found.source.config["types"], found.source.config["nameservers"]) == (["A", "AAAA"], ["::1", "127.0.0.1"])
+    assert found.policy.accept_loss == ("queue:a b", "stream:*")
+    assert fail_on_of(["split", " not_whole"]) == ["split", "not_whole"]
+
+
+def test_comma_in_brackets_stays_in_its_pattern():
+    assert topology(policy={"protect": "app@10.0.0.[1,2], web@*"}).policy.protect == ("app@10.0.0.[1,2]", "web@*")
+
+
+def test_scope_is_not_split_at_a_blank():
+    found = topology(policy={"scope": "web@ *"})
+    assert not found.policy.in_scope("app@10.0.0.1")
+    assert ["commas" in warning for warning in found.warnings] == [True]
+
+
+@pytest.mark.parametrize(
+    ("driver", "node", "fact"),
+    [
+        ("erlang", "app@10.0.0.3:4371", "has a port.*driver_config.port"),
+        ("rabbitmq", {"name": "app@mq3:25672", "address": "10.0.0.3"}, "has a port"),
+        ("erlang", {"name": "app@mq3", "address": "10.0.0.3:4371"}, "has a port"),
+        ("etcd", "10.0.0.3:2379", "has a port.*driver_config.client_port"),
+        *(("erlang", f"app@{host}", "not a valid") for host in ("10.0.0.3.", "10.0.0.300", "10.0.3", "a..b", "a:b")),
+        ("erlang", " ", "is empty"),
+    ],
+)
+def test_listed_entry_that_cannot_be_a_node_is_refused(driver, node, fact):
+    with pytest.raises(OptionError, match=rf"config.nodes\[1\]: .*{fact}"):
+        topology(driver=driver, config={"nodes": ["app@10.0.0.1", node]})
+
+
+@pytest.mark.parametrize("name", ["app@fd00::1", "app@fe80::1%eth0", "app@123456789012", "app@host.example.net."])
+def test_unusual_valid_name_is_accepted(name):
+    assert topology(config={"nodes": [name]}).source.config["nodes"] == [name]
+
+
+@pytest.mark.parametrize(
+    "pattern",
+    [
+        "app@",
+        "@host",
+        "a@b@c",
+        "app@10.0.0.3:4371",
+        "10.0.0.0/24",
+        "app@10.0.0.[3",
+        "'app@h'",
+        "app@10.0.0.",
+        "^app@.*$",
+    ],
+)
+def test_protect_pattern_that_can_match_nothing_is_an_error(pattern):
+    with pytest.raises(OptionError, match=r"policy.protect: .* can match no member.*app@10.0.0.\*"):
+        topology(policy={"protect": [pattern]})
+
+
+@pytest.mark.parametrize(
+    ("driver", "unused"),
+    [
+        ("erlang", ["accept_loss", "drain", "min_tolerance", "silent_is_dead"]),
+        ("ejabberd", ["drain", "min_tolerance", "silent_is_dead"]),
+        ("etcd", ["accept_loss", "silent_is_dead"]),
+        ("rabbitmq", []),
+    ],
+)
+def test_policy_keys_that_the_driver_does_not_use_give_one_warning(driver, unused):
+    policy = {"accept_loss": ["*"], "drain": True, "min_tolerance": 1, "silent_is_dead": True}
+    warnings = topology(driver=driver, policy=policy).warnings
+    assert len(warnings) == bool(unused)
+    assert [key for key in policy if f"policy.{key}" in "".join(warnings)] == unused
+    assert topology(driver=driver, policy={"prune": True}).warnings == ()

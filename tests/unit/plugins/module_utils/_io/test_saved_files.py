@@ -1,0 +1,28 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cookie file and the hosts file, as editors save them."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import cookie_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask, spellings_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.hosts_file import hosts_in
+
+pytestmark = [
+    pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"]),
+    pytest.mark.parametrize("end", ["\n", "\r\n", "\r", " \t\n\n"]),
+]
+
+
+def test_cookie_file(tmp_path, encoding, end):
+    (tmp_path / "cookie").write_bytes(f"a-cookie{end}".encode(encoding))
+    cookie = cookie_of({"cookie": None, "cookie_file": str(tmp_path / "cookie")})
+    assert spellings_of(cookie)[0] == "a-cookie"
+    assert "a-cookie" not in mask("it is a-cookie.", [f"a-cookie{end}"])
+
+
+def test_hosts_file(tmp_path, encoding, end):
+    (tmp_path / "hosts").write_bytes(f"'a.test'. % the first{end}'b.test'.{end}".encode(encoding))
+    assert hosts_in(str(tmp_path / "hosts")) == ["a.test", "b.test"]
