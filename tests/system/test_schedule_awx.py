@@ -6,10 +6,12 @@
 from __future__ import annotations
 
 import json
+import shutil
 from pathlib import Path
 
 import pytest
 
+from tests.harness.ansible.bundle import PARTS
 from tests.harness.ansible.command import Ansible
 from tests.harness.awx.api import PASSWORD, TOKEN, USER, Awx
 from tests.harness.http_service import status
@@ -198,3 +200,21 @@ def test_who_does_not_get_through_to_awx_is_told_why(schedule: Scheduler, contro
 def test_whoever_has_no_awx_awx_is_told_where_it_is(schedule: Scheduler, tmp_path: Path) -> None:
     schedule.ansible = Ansible(tmp_path)
     schedule.fails("needs the collection awx.awx on the control host", "ansible-galaxy collection install")
+
+
+@pytest.mark.long
+def test_platform_gateway_with_a_collection_that_takes_aap_token(
+    schedule: Scheduler, controller: Awx, tmp_path: Path
+) -> None:
+    """No package has such a collection, so this is awx.awx with the parameter renamed."""
+    controller.root = "/api/controller/v2/"
+    renamed = tmp_path / "renamed" / "ansible_collections" / "awx" / "awx"
+    shutil.copytree(PARTS / "collections" / "ansible_collections" / "awx" / "awx", renamed)
+    api = renamed / "plugins" / "module_utils" / "controller_api.py"
+    api.write_text(api.read_text().replace("controller_oauthtoken", "aap_token"))
+    environment = schedule.ansible.environment
+    environment["ANSIBLE_COLLECTIONS_PATH"] = f"{tmp_path / 'renamed'}:{environment['ANSIBLE_COLLECTIONS_PATH']}"
+    run = schedule.run("-vvv", interval="5 minutes", deadline="10m").ok()
+    assert controller.token not in run.output
+    assert controller.one("schedules")["rrule"].endswith("INTERVAL=5")
+    assert controller.one("job_templates")["timeout"] == 600

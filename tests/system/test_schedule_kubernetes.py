@@ -351,3 +351,16 @@ def said(schedule: str, problem: str, host: str, run: Run) -> bool:
     messages = [" ".join(str(message).split()) for message in told]
     assert any(f"schedule '{schedule}': {problem}" in message for message in messages), json.dumps(messages, indent=1)
     return True
+
+
+@pytest.mark.parametrize(("namespace", "name"), [("2024", "on"), (2024, "1e3")])
+def test_names_stay_text_and_durations_become_seconds(schedule: Schedule, namespace: str | int, name: str) -> None:
+    schedule.topologies({"chat": {**CHAT, "config": {"namespaces": "no, 007", "node_basename": "chat"}}})
+    manifests = schedule.rendered(kubernetes_namespace=namespace, name=name, interval="5m", deadline="1 hour")
+    assert {namespace for _kind, namespace in manifests} == {"2024", "no", "007"}
+    for manifest in manifests.values():
+        kubernetes_validate.validate(manifest, NEWEST, strict=True)
+    job = manifests["CronJob", "2024"]["spec"]
+    assert (job["schedule"], job["jobTemplate"]["spec"]["activeDeadlineSeconds"]) == ("*/5 * * * *", 3600)
+    # Kubernetes reads an unquoted 1e3 as a number, although PyYAML does not.
+    assert not any(f": {name}\n" in file.read_text() for file in schedule.directory.iterdir())

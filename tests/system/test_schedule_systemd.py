@@ -137,3 +137,17 @@ def test_what_loops_heals_again_and_ends_when_it_is_told_to(schedule: Scheduler)
         # Each is a clean end to systemd
         assert process.returncode in (0, -signal.SIGTERM), json.dumps([process.returncode, output])
         wait_until(lambda: not any(node.names("nodes(hidden)") for node in nodes), PATIENCE, "the module to end")
+
+
+def test_percent_in_a_url_stays_text_and_durations_become_seconds(schedule: Scheduler) -> None:
+    proxy = "http://me:p%40ss%C3%A9%s@proxy.test:3128"
+    lines = [f"HTTPS_PROXY={proxy} SHARE=5%", "FILE=%d/own ESCAPED=http://a%%40b@proxy.test"]
+    settings = {"Environment": lines, "CPUQuota": "50%"}
+    schedule.apply(schedule_systemd_settings=settings, schedule_interval="1h30m", schedule_deadline="PT2M").ok()
+    is_sound(schedule.host, "selfheal.service", "selfheal.timer")
+    service = Service(schedule.host, "selfheal")
+    assert [service.environment[name] for name in ("HTTPS_PROXY", "SHARE", "FILE", "ESCAPED")] == [
+        *(proxy, "5%", "/run/credentials/selfheal.service/own", "http://a%40b@proxy.test")
+    ]
+    assert (service.one("CPUQuota"), service.one("TimeoutStartSec")) == ("50%", "120")
+    assert "OnUnitInactiveSec=5400\n" in schedule.host.read(f"{UNITS}/selfheal.timer")

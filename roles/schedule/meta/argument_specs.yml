@@ -28,7 +28,7 @@ argument_specs:
         default: selfheal
       schedule_inventories:
         description:
-          - Inventory files on the control host. Their names end in C(.cluster.yml). They are copied to where the playbook runs.
+          - Inventory files on the control host. Their names end in C(cluster.yml). They are copied to where the playbook runs.
           - The backend C(awx) reads them from a project instead, see O(schedule_awx_inventories).
         type: list
         elements: path
@@ -38,12 +38,12 @@ argument_specs:
         type: str
         default: selfheal.cluster.converge
       schedule_interval:
-        description: Seconds between two runs, and with O(schedule_loop) between two full rounds.
-        type: float
+        description: The time between two runs, such as V(60) or V(5m), and with O(schedule_loop) between two full rounds.
+        type: raw
         default: 60
       schedule_deadline:
-        description: Seconds after which a run is stopped. With O(schedule_loop), the seconds by which it may exceed its duration.
-        type: int
+        description: The time after which a run is stopped. With O(schedule_loop), the time by which it may exceed its duration.
+        type: raw
         default: 300
       schedule_loop:
         description:
@@ -52,8 +52,8 @@ argument_specs:
         type: bool
         default: false
       schedule_loop_duration:
-        description: Seconds after which the process of O(schedule_loop) ends by itself and is replaced by a new one.
-        type: int
+        description: The time after which the process of O(schedule_loop) ends by itself and is replaced by a new one.
+        type: raw
         default: 3600
       schedule_watch:
         description:
@@ -100,6 +100,7 @@ argument_specs:
         description:
           - More lines for the section C([Service]) of the unit. They come after its own, and can relax restrictions, as with C(ProtectHome=read-only).
           - A list gives one line for each value.
+          - In C(Environment), a C(%) in a URL stays text. Elsewhere the specifiers of systemd, such as C(%d), keep their meaning.
         type: dict
         default: {}
       schedule_systemd_start:
@@ -233,7 +234,7 @@ argument_specs:
         description: The credential of AWX for the repository, if it requires one.
         type: str
       schedule_awx_inventories:
-        description: The inventory files, each a path in the repository that ends in C(.cluster.yml). Required with the backend C(awx).
+        description: The inventory files, each a path in the repository that ends in C(cluster.yml). Required with the backend C(awx).
         type: list
         elements: str
         default: []
@@ -242,12 +243,12 @@ argument_specs:
         type: str
         default: converge.yml
       schedule_awx_cache:
-        description: Seconds for which the project and the inventory are used without an update. After that they are updated before a job, which delays it.
-        type: int
+        description: How long the project and the inventory are used without an update. After that they are updated before a job, which delays it.
+        type: raw
         default: 300
       schedule_awx_update_timeout:
-        description: Seconds after which AWX gives up an update of the project or of the inventory.
-        type: int
+        description: The time after which AWX gives up an update of the project or of the inventory.
+        type: raw
         default: 600
       schedule_awx_forks:
         description:

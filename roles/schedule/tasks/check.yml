@@ -12,26 +12,27 @@
 - name: Check each inventory
   ansible.builtin.assert:
     that:
-      - item is regex('(^|/)[A-Za-z0-9_.-]+\.cluster\.ya?ml$')
+      - item is regex('(^|/)[A-Za-z0-9_.-]*(?i:cluster)\.ya?ml$')
       - item is exists
       - __schedule_inventory_names | select('eq', item | basename) | length == 1
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_inventories: {{ item }}:
-      {{ 'its name does not end in .cluster.yml, or has other characters than letters, digits, dots, dashes and underscores'
-         if item is not regex('(^|/)[A-Za-z0-9_.-]+\.cluster\.ya?ml$')
+      {{ 'its name does not end in cluster.yml, or has other characters than letters, digits, dots, dashes and underscores'
+         if item is not regex('(^|/)[A-Za-z0-9_.-]*(?i:cluster)\.ya?ml$')
          else 'there is no such file on the control host'
          if item is not exists
          else 'another one has the same name, and they are copied to one directory' }}
   loop: "{{ __schedule_inventory_files }}"
 
-- name: Check the times
+- name: Check that the times are not zero
   ansible.builtin.assert:
-    that: item.value > 0
+    that: __schedule_zero | length == 0
     quiet: true
-    fail_msg: "{{ __schedule_subject }}: {{ item.key }}: {{ item.value }} is not more than 0"
-  loop: "{{ {'schedule_interval': schedule_interval | float, 'schedule_deadline': schedule_deadline | float,
-             'schedule_loop_duration': schedule_loop_duration | float} | dict2items }}"
+    fail_msg: "{{ __schedule_subject }}: {{ __schedule_zero | join(', ') }}: 0 is not more than 0"
+  vars:
+    __schedule_zero: >-
+      {{ __schedule_times | dict2items | selectattr('value', 'eq', 0) | map(attribute='key') | reject('search', '_awx_') }}
 
 - name: Check that the backend can loop
   ansible.builtin.assert:

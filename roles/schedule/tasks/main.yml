@@ -4,21 +4,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Check the name
   ansible.builtin.assert:
-    that: schedule_name is regex('^[a-z0-9]([a-z0-9-]{0,50}[a-z0-9])?$')
+    that: schedule_name | string is regex('^[a-z0-9]([a-z0-9-]{0,50}[a-z0-9])?$')
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_name: is not of 1 to 52 lower-case letters, digits and dashes with a letter or digit at each end, as the
       names of units, files and Kubernetes objects have to be
 
-- name: Check that no variable is misspelt
-  ansible.builtin.assert:
-    that: __schedule_misspelt == ''
-    quiet: true
-    fail_msg: "{{ __schedule_misspelt }}"
-  vars:
+- name: Warn of misspelt variables
+  ansible.builtin.set_fact:
     __schedule_misspelt: >-
       {{ lookup('ansible.builtin.varnames', '^(converge|report|schedule)_', wantlist=true)
-         | selfheal.cluster.misspelt_variables(__schedule_subject, topology_own_variables | default([])) }}
+         | selfheal.cluster.misspelt_variables(topology_own_variables | default([])) }}
+
+- name: Check the durations
+  ansible.builtin.assert:
+    that: __schedule_times.values() | select('string') | length == 0
+    quiet: true
+    fail_msg: "{{ __schedule_subject }}: {{ __schedule_times.values() | select('string') | join('; ') }}"
 
 - name: Check the options
   ansible.builtin.include_tasks: check.yml

@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 __schedule_kubernetes_labels:
   app.kubernetes.io/name: selfheal-cluster
-  app.kubernetes.io/instance: "{{ schedule_name }}"
+  app.kubernetes.io/instance: "{{ schedule_name | string }}"
   app.kubernetes.io/component: schedule
   app.kubernetes.io/part-of: selfheal.cluster
   app.kubernetes.io/managed-by: ansible

@@ -9,8 +9,24 @@ __schedule_loops: "{{ schedule_loop | bool }}"
 __schedule_watch: "{{ 'auto' if schedule_watch | string | lower == 'auto' else schedule_watch | bool | string | lower }}"
 # What is said for all topologies at once, of which some cannot be watched.
 __schedule_topology_watch: "{{ {'true': 'auto', 'false': 'false'}[__schedule_watch] | default('') }}"
-__schedule_interval_seconds: "{{ schedule_interval | string | regex_replace('[.]0+$', '') }}"
-__schedule_given_inventories: "{{ schedule_inventories.split(',') if schedule_inventories is string else schedule_inventories }}"
+# Each duration in seconds, or the text of its error.
+__schedule_times:
+  schedule_interval: "{{ schedule_interval | selfheal.cluster.seconds('schedule_interval', strict=false) }}"
+  schedule_deadline: "{{ schedule_deadline | selfheal.cluster.seconds('schedule_deadline', strict=false) }}"
+  schedule_loop_duration: "{{ schedule_loop_duration | selfheal.cluster.seconds('schedule_loop_duration', strict=false) }}"
+  schedule_awx_cache: "{{ schedule_awx_cache | selfheal.cluster.seconds('schedule_awx_cache', strict=false) }}"
+  schedule_awx_update_timeout: "{{ schedule_awx_update_timeout | selfheal.cluster.seconds('schedule_awx_update_timeout', strict=false) }}"
+__schedule_interval: "{{ __schedule_times.schedule_interval }}"
+__schedule_deadline: "{{ __schedule_times.schedule_deadline | round(0, 'ceil') | int }}"
+__schedule_loop_duration: "{{ __schedule_times.schedule_loop_duration | round(0, 'ceil') | int }}"
+__schedule_awx_cache: "{{ __schedule_times.schedule_awx_cache | round(0, 'ceil') | int }}"
+__schedule_awx_update_timeout: "{{ __schedule_times.schedule_awx_update_timeout | round(0, 'ceil') | int }}"
+__schedule_given_inventories: "{{ schedule_inventories.split(',') | map('trim') | select if schedule_inventories is string else schedule_inventories }}"
+__schedule_awx_inventories: "{{ schedule_awx_inventories.split(',') | map('trim') | select if schedule_awx_inventories is string else schedule_awx_inventories }}"
+__schedule_awx_credentials: "{{ schedule_awx_credentials.split(',') | map('trim') | select if schedule_awx_credentials is string else schedule_awx_credentials }}"
+__schedule_awx_galaxy_credentials: >-
+  {{ schedule_awx_galaxy_credentials.split(',') | map('trim') | select if schedule_awx_galaxy_credentials is string else schedule_awx_galaxy_credentials }}
+__schedule_awx_notify: "{{ schedule_awx_notify.split(',') | map('trim') | select if schedule_awx_notify is string else schedule_awx_notify }}"
 # A relative path starts where ansible-playbook was started.
 __schedule_inventory_files: "{{ __schedule_given_inventories | map('expanduser') | map('regex_replace', '^(?=[^/])', ('.' | realpath) ~ '/') }}"
 __schedule_inventory_names: "{{ __schedule_given_inventories | map('basename') }}"
@@ -47,7 +63,7 @@ __schedule_cron_under_lock:
   - sh
   - "{{ __schedule_home }}/lock"
   # Those after which a run is ended, and some for that
-  - "{{ schedule_deadline | int + 60 }}"
+  - "{{ __schedule_deadline + 60 }}"
 
 __schedule_unit_places:
   - "/etc/systemd/system/{{ schedule_name }}.service"
@@ -82,4 +98,4 @@ __schedule_cron_times:
 
 # The inventory sources of files that are no longer listed
 __schedule_awx_gone: >-
-  {{ __schedule_awx_known | selectattr('description', 'eq', __schedule_awx_mark) | rejectattr('source_path', 'in', schedule_awx_inventories) }}
+  {{ __schedule_awx_known | selectattr('description', 'eq', __schedule_awx_mark) | rejectattr('source_path', 'in', __schedule_awx_inventories) }}

@@ -13,6 +13,7 @@ with awx() as controller:
     controller.queue("selfheal")                          # a job of this template that waits for its turn
     controller.bereft                                     # job templates whose credential was removed under them
     controller.no_container = "no such image"             # an update ends in this error, before it has an output
+    controller.root = "/api/controller/v2/"               # as behind the gateway of Red Hat's platform
     controller.fault = status(500)                        # see tests.harness.http_service
 
 It keeps what it is given and refuses what AWX refuses (``tests.harness.awx.rules``); its updates are pending, then
@@ -77,6 +78,7 @@ class Awx(HttpService):
     def __init__(self) -> None:
         super().__init__()
         self.token = TOKEN
+        self.root = API
         self.tokens = {TOKEN}
         self.repositories: dict[str, Path] = {}
         self.made: list[str] = []
@@ -107,7 +109,7 @@ class Awx(HttpService):
     def add(self, kind: str, data: dict[str, Any]) -> dict[str, Any]:
         """An object as AWX makes it, once it was found to be right."""
         self._last += 1
-        url = f"{API}{kind}/{self._last}/"
+        url = f"{self.root}{kind}/{self._last}/"
         item = {"id": self._last, "type": _TYPES[kind], "url": url, **DEFAULTS.get(kind, {}), **data}
         item["related"] = {part: f"{url}{part}/" for part in ("update", "cancel", "survey_spec")}
         self._objects[kind][self._last] = item
@@ -169,11 +171,16 @@ class Awx(HttpService):
                             "visit /api/login/."})  # fmt: skip
 
     def _answer(self, method: str, path: str, query: dict[str, str], data: dict[str, Any]) -> tuple[int, Any]:
-        if path == f"{API}me/":
+        if path == "/api/":
+            is_gateway = self.root != API
+            return 200, {"apis": {"controller": self.root.removesuffix("v2/")}} if is_gateway else {
+                "current_version": API
+            }
+        if path == f"{self.root}me/":
             return 200, _list([{"id": 1, "type": "user", "username": USER}])
-        if found := re.fullmatch(rf"{API}tokens/(\d*)/?", path):
+        if found := re.fullmatch(rf"{self.root}tokens/(\d*)/?", path):
             return self._tokens(method, found[1])
-        found = re.fullmatch(rf"{API}(\w+)/(?:(\d+)/)?(?:(\w+)/)?", path)
+        found = re.fullmatch(rf"{self.root}(\w+)/(?:(\d+)/)?(?:(\w+)/)?", path)
         if not found or found[1] not in (*_TYPES, "unified_job_templates"):
             raise Refusal(404, {"detail": "The requested resource could not be found."})
         kind, number, part = found[1], found[2], found[3]

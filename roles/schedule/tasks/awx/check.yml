@@ -14,29 +14,29 @@
         else: "schedule_awx_image: is required with the backend awx"
       - met: "{{ schedule_awx_project_url | length > 0 }}"
         else: "schedule_awx_project_url: is required with the backend awx, the git repository that has the inventory files"
-      - met: "{{ schedule_awx_inventories | length > 0 }}"
+      - met: "{{ __schedule_awx_inventories | length > 0 }}"
         else: "schedule_awx_inventories: is empty, name at least one file of the project that ends in .cluster.yml"
       - met: "{{ __schedule_awx_unusable | length == 0 }}"
         else: >-
-          schedule_awx_inventories: {{ __schedule_awx_unusable | join(', ') }}: is no path inside the project that ends in .cluster.yml (not a directory
+          schedule_awx_inventories: {{ __schedule_awx_unusable | join(', ') }}: is no path inside the project that ends in cluster.yml (not a directory
           either: of its files one that cannot be read would be left out, and its topologies removed)
       - met: "{{ schedule_inventories | length == 0 }}"
         else: "schedule_inventories: AWX reads inventory files from the project, so name their paths there in schedule_awx_inventories"
       - met: "{{ schedule_playbook == 'selfheal.cluster.converge' }}"
         else: "schedule_playbook: AWX runs playbooks of the project, so name the path of one there in schedule_awx_playbook"
-      - met: "{{ schedule_interval | float >= 60 and schedule_interval | float % 60 == 0 }}"
+      - met: "{{ __schedule_interval >= 60 and __schedule_interval % 60 == 0 }}"
         else: >-
           schedule_interval: {{ schedule_interval }}: AWX starts jobs in whole minutes, so take 60 or a multiple of it, or the backend systemd or kubernetes
-      - met: "{{ schedule_interval | float % 60 != 0 or schedule_interval | float in __schedule_awx_intervals }}"
+      - met: "{{ __schedule_interval % 60 != 0 or __schedule_interval in __schedule_awx_intervals }}"
         else: >-
           schedule_interval: {{ schedule_interval }}: AWX begins anew at midnight UTC, so take one that divides a day, such as
-          {{ ((__schedule_awx_intervals | select('lt', schedule_interval | float))[-1:]
-              + (__schedule_awx_intervals | select('gt', schedule_interval | float))[:1]) | join(' or ') }}
+          {{ ((__schedule_awx_intervals | select('lt', __schedule_interval))[-1:]
+              + (__schedule_awx_intervals | select('gt', __schedule_interval))[:1]) | join(' or ') }}
       - met: "{{ schedule_memory_path is match('$|/') }}"
         else: "schedule_memory_path: {{ schedule_memory_path }}: is no absolute path"
       - met: "{{ __schedule_awx_refused | length == 0 }}"
         else: "schedule_secrets: {{ __schedule_awx_refused | join(', ') }}: AWX refuses names that begin with ANSIBLE_, and the name tower; rename it"
-    __schedule_awx_unusable: "{{ schedule_awx_inventories | reject('match', '^(?!/)(?!(.*/)?\\.\\./).*\\.cluster\\.ya?ml$') }}"
+    __schedule_awx_unusable: "{{ __schedule_awx_inventories | reject('match', '^(?!/)(?!(.*/)?\\.\\./).*(?i:cluster)\\.ya?ml$') }}"
     __schedule_awx_refused: "{{ schedule_secrets.keys() | select('match', '^(ANSIBLE_.*|tower)$') }}"
     __schedule_awx_intervals:
       [60, 120, 180, 240, 300, 360, 480, 540, 600, 720, 900, 960,

@@ -16,6 +16,13 @@
       job_template: "job_templates/{{ __schedule_awx_named }}{{ __schedule_awx_in_organization }}"
     __schedule_awx_addresses: "{{ __schedule_awx_paths.values() | map('regex_replace', '^', __schedule_awx_url) }}"
   block:
+    # AWX serves /api/v2/. The gateway of Red Hat's platform lists several APIs, and the controller's is /api/controller/v2/.
+    - name: Ask the server for the root of the API
+      ansible.builtin.set_fact:
+        __schedule_awx_root: >-
+          {{ (lookup('ansible.builtin.url', __schedule_awx_server ~ '/api/', **__schedule_awx_reading) | from_json).apis.controller
+             | default('') | regex_search('/api/[a-z/]*/$') or '/api/' }}
+
     - name: Read the objects in AWX
       ansible.builtin.set_fact:
         __schedule_awx_found: >-

@@ -12,12 +12,12 @@
     project: "{{ __schedule_awx_made_project.id | string }}"
     playbook: "{{ schedule_awx_playbook }}"
     execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
-    credentials: "{{ ([__schedule_awx_made_credential.id | string] if schedule_secrets else []) + schedule_awx_credentials }}"
-    notification_templates_error: "{{ schedule_awx_notify }}"
+    credentials: "{{ ([__schedule_awx_made_credential.id | string] if schedule_secrets else []) + __schedule_awx_credentials }}"
+    notification_templates_error: "{{ __schedule_awx_notify }}"
     extra_vars: "{{ {'topology_memory': schedule_memory_path} if schedule_memory_path else {} }}"
     forks: "{{ schedule_awx_forks }}"
     job_slice_count: "{{ schedule_awx_slices }}"
-    timeout: "{{ schedule_deadline }}"
+    timeout: "{{ __schedule_deadline }}"
     # No two runs at a time, and a run by hand may be for one topology, which is in one slice, and only to see what it would do
     allow_simultaneous: false
     ask_limit_on_launch: true
@@ -56,4 +56,4 @@
       != [__schedule_awx_mark, __schedule_awx_rule, true]
   vars:
     # The start is fixed, or each run would be a change
-    __schedule_awx_rule: "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL={{ (schedule_interval | float / 60) | int }}"
+    __schedule_awx_rule: "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL={{ (__schedule_interval / 60) | int }}"

@@ -16,14 +16,14 @@
       awx.awx.organization:
         name: "{{ schedule_awx_organization }}"
         description: "{{ __schedule_awx_mark }}"
-        galaxy_credentials: "{{ schedule_awx_galaxy_credentials }}"
+        galaxy_credentials: "{{ __schedule_awx_galaxy_credentials }}"
       register: __schedule_awx_made_organization
       when: __schedule_awx_is_ours and __schedule_awx_galaxy | sort != schedule_awx_galaxy_credentials | map('string') | sort
   rescue:
     - name: Fail with the option that names them
       ansible.builtin.fail:
         msg: >-
-          {{ __schedule_subject }}: schedule_awx_galaxy_credentials: {{ schedule_awx_galaxy_credentials | join(', ') }}: AWX refuses the organization
+          {{ __schedule_subject }}: schedule_awx_galaxy_credentials: {{ __schedule_awx_galaxy_credentials | join(', ') }}: AWX refuses the organization
           {{ schedule_awx_organization }} with them: {{ ansible_failed_result.msg }}. Name credentials of the kind Ansible Galaxy that AWX has, or if the
           image has all collections set []
 

@@ -12,8 +12,8 @@
     scm_branch: "{{ schedule_awx_project_branch }}"
     credential: "{{ schedule_awx_project_credential | default(omit) }}"
     scm_update_on_launch: true
-    scm_update_cache_timeout: "{{ schedule_awx_cache }}"
-    timeout: "{{ schedule_awx_update_timeout }}"
+    scm_update_cache_timeout: "{{ __schedule_awx_cache }}"
+    timeout: "{{ __schedule_awx_update_timeout }}"
     # It would wait for its first update alone, and never look at a later one
     wait: false
   register: __schedule_awx_made_project
@@ -26,7 +26,7 @@
       awx.awx.project_update:
         name: "{{ __schedule_awx_made_project.id | string }}"
         interval: 1
-        timeout: "{{ schedule_awx_update_timeout }}"
+        timeout: "{{ __schedule_awx_update_timeout }}"
       register: __schedule_awx_update
   rescue:
     - name: Fail with the log of the update

@@ -77,7 +77,7 @@
     state: absent
   register: __schedule_awx_removed
   until: __schedule_awx_removed is not failed or 'running jobs' not in __schedule_awx_removed.msg
-  retries: "{{ schedule_deadline | int // 5 + 12 }}"
+  retries: "{{ __schedule_deadline // 5 + 12 }}"
   delay: 5
   when: __schedule_awx_found.job_template.description | default('') == __schedule_awx_mark
 
@@ -88,7 +88,7 @@
     state: absent
   register: __schedule_awx_removed
   until: __schedule_awx_removed is not failed or 'running jobs' not in __schedule_awx_removed.msg
-  retries: "{{ schedule_awx_update_timeout | int // 5 + 12 }}"
+  retries: "{{ __schedule_awx_update_timeout // 5 + 12 }}"
   delay: 5
   when: __schedule_awx_found.inventory.description | default('') == __schedule_awx_mark
 
@@ -99,7 +99,7 @@
     state: absent
   register: __schedule_awx_removed
   until: __schedule_awx_removed is not failed or 'running jobs' not in __schedule_awx_removed.msg
-  retries: "{{ schedule_awx_update_timeout | int // 5 + 12 }}"
+  retries: "{{ __schedule_awx_update_timeout // 5 + 12 }}"
   delay: 5
   when: __schedule_awx_found.project.description | default('') == __schedule_awx_mark
 

@@ -9,7 +9,7 @@
   no_log: true
   register: __schedule_awx_now
   until: __schedule_awx_now.json.status | default('') not in ['new', 'pending', 'waiting', 'running']
-  retries: "{{ schedule_awx_update_timeout | int // 5 + 12 }}"
+  retries: "{{ __schedule_awx_update_timeout // 5 + 12 }}"
   delay: 5
 
 - name: Remove the topologies of the inventory source
@@ -30,5 +30,5 @@
   register: __schedule_awx_removed
   # A source that cannot be read is read again before each job
   until: __schedule_awx_removed is not failed or 'running jobs' not in __schedule_awx_removed.msg
-  retries: "{{ schedule_awx_update_timeout | int // 5 + 12 }}"
+  retries: "{{ __schedule_awx_update_timeout // 5 + 12 }}"
   delay: 5

@@ -2,12 +2,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
+- name: Forget the name of the token's parameter
+  ansible.builtin.set_fact:
+    __schedule_awx_takes_aap_token: false
+
 - name: Log in to AWX
   # The API is asked from the control host, whichever hosts the play has
   delegate_to: localhost
   become: false
   vars:
-    __schedule_awx_url: "{{ schedule_awx_host | regex_replace('^(?!https?://)', 'https://') | regex_replace('/+$', '') }}/api/v2/"
+    __schedule_awx_server: "{{ schedule_awx_host | regex_replace('^(?!https?://)', 'https://') | regex_replace('/+$', '') }}"
+    __schedule_awx_url: "{{ __schedule_awx_server }}{{ __schedule_awx_root }}v2/"
     # For the lookup ansible.builtin.url, which reads where awx.awx has no module for it
     __schedule_awx_reading: "{{ __schedule_awx_login | combine({'split_lines': false, 'timeout': 60}) }}"
     __schedule_awx_login: >-
@@ -29,7 +34,8 @@
   module_defaults:
     group/awx.awx.controller:
       controller_host: "{{ schedule_awx_host }}"
-      controller_oauthtoken: "{{ schedule_awx_token }}"
+      controller_oauthtoken: "{{ schedule_awx_token if schedule_awx_token and not __schedule_awx_takes_aap_token else omit }}"
+      aap_token: "{{ schedule_awx_token if schedule_awx_token and __schedule_awx_takes_aap_token else omit }}"
       controller_username: "{{ schedule_awx_username }}"
       controller_password: "{{ schedule_awx_password }}"
       validate_certs: "{{ schedule_awx_validate_certs }}"
@@ -42,8 +48,27 @@
       force_basic_auth: "{{ __schedule_awx_login.force_basic_auth | default(omit) }}"
       validate_certs: "{{ schedule_awx_validate_certs }}"
   block:
-    - name: Find the objects
+    - name: Find the API and the objects
       ansible.builtin.include_tasks: awx/find.yml
 
+    # Newer releases of the collection renamed controller_oauthtoken. A variable of the environment would show in an argument list.
+    - name: Try the name of the token's parameter
+      awx.awx.job_list:
+        query: {id: 0}
+      environment: &root
+        CONTROLLER_OPTIONAL_API_URLPATTERN_PREFIX: "{{ __schedule_awx_root }}"
+      register: __schedule_awx_trial
+      failed_when: false
+      # A module does not mask a parameter that it does not know.
+      no_log: true
+      when: schedule_awx_token | length > 0
+
+    - name: Record the name of the token's parameter
+      ansible.builtin.set_fact:
+        __schedule_awx_takes_aap_token: "{{ __schedule_awx_trial.msg | default('') is search('Unsupported parameters.*controller_oauthtoken') }}"
+
     - name: Make or remove the objects
-      ansible.builtin.include_tasks: "{{ __schedule_awx_tasks }}"
+      ansible.builtin.include_tasks:
+        file: "{{ __schedule_awx_tasks }}"
+        apply:
+          environment: *root

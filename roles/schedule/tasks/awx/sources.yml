@@ -19,10 +19,10 @@
     overwrite: true
     overwrite_vars: true
     update_on_launch: true
-    update_cache_timeout: "{{ schedule_awx_cache }}"
-    timeout: "{{ schedule_awx_update_timeout }}"
+    update_cache_timeout: "{{ __schedule_awx_cache }}"
+    timeout: "{{ __schedule_awx_update_timeout }}"
     source_vars: "{{ __schedule_awx_environment }}"
-  loop: "{{ schedule_awx_inventories }}"
+  loop: "{{ __schedule_awx_inventories }}"
   register: __schedule_awx_made_sources
   when: __schedule_awx_right | selectattr('name', 'eq', item) | selectattr('source_path', 'eq', item) | length == 0
   vars:
@@ -35,7 +35,7 @@
          | selectattr('source_project', 'eq', __schedule_awx_made_project.id | int)
          | selectattr('execution_environment', 'eq', __schedule_awx_execution_environment.id | int)
          | selectattr('overwrite') | selectattr('overwrite_vars') | selectattr('update_on_launch')
-         | selectattr('update_cache_timeout', 'eq', schedule_awx_cache | int) | selectattr('timeout', 'eq', schedule_awx_update_timeout | int)
+         | selectattr('update_cache_timeout', 'eq', __schedule_awx_cache) | selectattr('timeout', 'eq', __schedule_awx_update_timeout)
          | selectattr('source_vars', 'eq', __schedule_awx_environment | to_json) }}
 
 - name: Read them again, with those that are new
@@ -44,7 +44,7 @@
 
 - name: Keep those of the inventory files, in their order
   ansible.builtin.set_fact:
-    __schedule_awx_sources: "{{ schedule_awx_inventories | select('in', __schedule_awx_by_name) | map('extract', __schedule_awx_by_name) }}"
+    __schedule_awx_sources: "{{ __schedule_awx_inventories | select('in', __schedule_awx_by_name) | map('extract', __schedule_awx_by_name) }}"
   vars:
     __schedule_awx_by_name: "{{ dict(__schedule_awx_known | map(attribute='name') | zip(__schedule_awx_known)) }}"
 

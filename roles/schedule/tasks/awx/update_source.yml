@@ -10,7 +10,7 @@
         inventory: "{{ __schedule_awx_inventory.id | string }}"
         wait: true
         interval: 1
-        timeout: "{{ schedule_awx_update_timeout }}"
+        timeout: "{{ __schedule_awx_update_timeout }}"
       register: __schedule_awx_update
   rescue:
     - name: Fail with the log of the update

@@ -9,10 +9,10 @@
       - (__schedule_cron_seconds / 60) | int in __schedule_cron_times
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: schedule_interval: cron cannot start something every {{ __schedule_interval_seconds }} seconds; it can every
+      {{ __schedule_subject }}: schedule_interval: cron cannot start something every {{ __schedule_interval }} seconds; it can every
       {{ __schedule_cron_times.keys() | map('string') | join(', ') }} minutes, which are 60 seconds each. The backend systemd can do any interval
   vars:
-    __schedule_cron_seconds: "{{ schedule_interval | float }}"
+    __schedule_cron_seconds: "{{ __schedule_interval }}"
 
 - name: Check that the host has what the cron job needs
   ansible.builtin.assert:

@@ -6,7 +6,8 @@
   ansible.builtin.assert:
     that:
       - schedule_kubernetes_namespace is defined
-      - schedule_kubernetes_namespace is regex('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$')
+      - schedule_kubernetes_namespace is not boolean
+      - schedule_kubernetes_namespace | string is regex('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$')
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_kubernetes_namespace:

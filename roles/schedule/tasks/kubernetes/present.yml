@@ -18,7 +18,7 @@
 
 - name: Check that a process of the loop lasts 10 minutes or more
   ansible.builtin.assert:
-    that: schedule_loop_duration | float >= 600
+    that: __schedule_loop_duration >= 600
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_loop_duration: {{ schedule_loop_duration }}: Kubernetes puts off the next start of a container that ends
@@ -37,7 +37,7 @@
   ansible.builtin.set_fact:
     __schedule_kubernetes_needs: >-
       {{ __schedule_inventory_files | selfheal.cluster.schedule_kubernetes(
-           schedule_name, schedule_kubernetes_namespace, schedule_interval | float, schedule_loop | bool, __schedule_watch,
+           schedule_name, schedule_kubernetes_namespace | string, __schedule_interval, schedule_loop | bool, __schedule_watch,
            schedule_kubernetes_roles | default(none), {} if schedule_kubernetes_output is defined else schedule_secrets) }}
 
 - name: Apply or render the objects
