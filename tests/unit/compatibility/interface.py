@@ -1,0 +1,76 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lists the documented names of a checkout: plugins, options, result keys, role variables, metrics and reason codes.
+
+``released.json`` is the union of these lists for the released commits, without the plugins
+that are marked internal. To add a release, run this file with the path of its checkout.
+"""
+
+import ast
+import json
+import re
+import sys
+from pathlib import Path
+
+import yaml
+
+RELEASED = Path(__file__).with_name("released.json")
+
+
+def interface_of(root):
+    """Return the names by what they belong to."""
+    found = {"playbooks": {file.stem for file in root.glob("playbooks/*.yml")}}
+    found["rulebooks"] = {file.stem for file in root.glob("extensions/eda/rulebooks/*.yml")}
+    for role in root.glob("roles/*"):
+        for entry, spec in yaml.safe_load((role / "meta/argument_specs.yml").read_text())["argument_specs"].items():
+            found[f"role {role.name}, {entry}"] = set(_paths(spec["options"]))
+    kinds = ("plugins/modules", "plugins/inventory", "plugins/lookup", "plugins/filter", "plugins/callback")
+    for kind in (*kinds, "extensions/eda/plugins/event_source"):
+        for file in root.glob(f"{kind}/*.{'yml' if kind.endswith('filter') else 'py'}"):
+            parts = (
+                yaml.safe_load(file.read_text()) if file.suffix == ".yml" else _constants(ast.parse(file.read_text()))
+            )
+            if not parts["DOCUMENTATION"]["short_description"].startswith("Internal"):
+                name = f"{Path(kind).name} {file.stem}"
+                found[f"{name}, options"] = _options(root, parts["DOCUMENTATION"])
+                found[f"{name}, result"] = set(_paths(parts.get("RETURN")))
+    guides = root / "docs/docsite/rst"
+    code = "".join(file.read_text() for file in root.glob("plugins/plugin_utils/**/*metrics.py"))
+    found["metrics"] = set(re.findall(r'^(?:    |_(?:TIME|ABSENT) = )"(\w+)"(?:: "|$)', code, re.MULTILINE))
+    words = "".join(file.read_text() for file in guides.glob("messages.rst"))
+    found["reasons, verdicts and events"] = set(re.findall(r"^   \* - ``(\w+)``$", words, re.MULTILINE))
+    return found
+
+
+def _constants(tree):
+    texts = (node for node in tree.body if isinstance(node, ast.Assign) and isinstance(node.value, ast.Constant))
+    wanted = (node for node in texts if node.targets[0].id not in ("EXAMPLES",) and node.targets[0].id[0] != "_")
+    return {node.targets[0].id: yaml.safe_load(str(node.value.value)) for node in wanted}
+
+
+def _options(root, documentation):
+    found = set(_paths(documentation.get("options")))
+    for fragment in documentation.get("extends_documentation_fragment", ()):
+        if fragment.startswith("selfheal.cluster."):
+            file, part, *_rest = (*fragment.split(".")[2:], "documentation")
+            tree = ast.parse((root / f"plugins/doc_fragments/{file}.py").read_text())
+            (holder,) = (node for node in tree.body if isinstance(node, ast.ClassDef))
+            found.update(_paths(_constants(holder)[part.upper()].get("options")))
+    return found
+
+
+def _paths(options, prefix=""):
+    for name, option in (options or {}).items():
+        yield prefix + name
+        yield from (f"{prefix}{name}={choice}" for choice in option.get("choices", ()))
+        for key in ("suboptions", "options", "contains"):
+            yield from _paths(option.get(key), f"{prefix}{name}.")
+
+
+if __name__ == "__main__":
+    known = json.loads(RELEASED.read_text())
+    for owner, names in interface_of(Path(sys.argv[1])).items():
+        known[owner] = sorted(names.union(known.get(owner, ())))
+    lines = (f"  {json.dumps(owner)}: {json.dumps(names)}" for owner, names in sorted(known.items()))
+    RELEASED.write_text("{\n" + ",\n".join(lines) + "\n}\n")

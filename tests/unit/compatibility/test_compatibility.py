@@ -1,0 +1,61 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The two promises: released names keep working, and released state directories open whole."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.moment import Moment
+from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.outside import Outside
+from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.remembered import decoded, encoded
+
+from .interface import RELEASED, interface_of
+
+ROOT = Path(__file__).parents[3]
+STATE = Path(__file__).with_name("state-v1")
+"""Written by commit 4cf7f7b for the topologies below, with a clock that ended at NOW."""
+NOW = Moment("boot", 1200.0, 1_800_000_200.0)
+CHAT = {
+    "topology": "chat",
+    "strategy": "dns",
+    "config": {"query": "chat.example.net", "node_basename": "app"},
+    # As Ansible splits the text "web@*, app@*". The scope is part of the folder's name.
+    "policy": {"scope": ["web@*", " app@*"]},
+}
+KV = {"topology": "kv", "strategy": "static", "config": {"nodes": ["10.0.0.1", "10.0.0.2"]}, "driver": "etcd"}
+
+
+def test_every_released_name_is_still_documented():
+    today = interface_of(ROOT)
+    released = json.loads(RELEASED.read_text())
+    assert {owner: gone for owner, names in released.items() if (gone := set(names) - today.get(owner, set()))} == {}
+    assert released.keys() <= today.keys()
+
+
+@pytest.mark.parametrize("name", ["chat", "kv"])
+def test_state_file_of_version_1_is_read_whole(name):
+    (file,) = STATE.glob(f"{name}-*/state.json")
+    written, again = json.loads(file.read_bytes()), json.loads(encoded(decoded(file.read_bytes(), NOW), NOW))
+    assert {key: again[key] for key in written} == written
+
+
+def test_topologies_find_their_state_of_version_1(tmp_path, monkeypatch):
+    monkeypatch.setattr("time.time", lambda: NOW.wall)
+    shutil.copytree(STATE, tmp_path / "state")
+    chat, kv = (
+        memory_of(topology_of(params), str(tmp_path / "state"), outside=Outside(clock=lambda: NOW))
+        for params in (CHAT, KV)
+    )
+    assert (chat.problems, kv.problems) == ([], [])
+    assert chat.paused == "nothing is changed before 2027-01-15 09:00 UTC (upgrade, ops)"
+    assert chat.absence.missing.keys() == {"app@10.0.0.3"}
+    assert (chat.pruned_lately, chat.verdict) == ({"app@10.0.0.4"}, "not_whole")
+    assert [(change["event"], change["node"]) for change in chat.changes()] == [("left", "app@10.0.0.4")]
+    assert (kv.table.has_intent, kv.table.ours, kv.table.known) == (True, {"b2"}, {"a1": "10.0.0.1"})
