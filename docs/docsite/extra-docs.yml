@@ -7,6 +7,7 @@ sections:
     toctree:
       - quickstart
       - topologies
+      - values
       - coming_from_libcluster
   - title: When something is wrong
     toctree:
