@@ -17,6 +17,8 @@ from typing import Any, Iterable, Iterator, NamedTuple, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 
+HAS_PORT = "has a port"
+
 _BASENAME = re.compile(r"[A-Za-z0-9_-]+")
 _NODE_NAME = re.compile(r"[A-Za-z0-9_-]+@[A-Za-z0-9_.:%-]*[A-Za-z0-9_:][A-Za-z0-9_.:%-]*")
 _OTHER_NAME = re.compile(r"[A-Za-z0-9_:][A-Za-z0-9_.:%-]{0,254}")
@@ -70,7 +72,7 @@ def check_node_name(option: str, name: Any) -> str:
 def why_not_a_host(text: str) -> Optional[str]:
     """Return why the text is neither an IP address nor a host name, for mistakes that look like one of them."""
     if _WITH_PORT.fullmatch(text):
-        return "has a port"
+        return HAS_PORT
     if ":" in text or _DOTTED_NUMBERS.fullmatch(text):
         return None if canonical(text.partition("%")[0]) else "is not a valid IP address"
     return "is not a valid host name" if ".." in text or text.startswith(".") else None

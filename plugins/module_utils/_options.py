@@ -149,7 +149,6 @@ class DriverOptions(Options):
     """What a driver takes.
 
     erlang_names: every node's name must have the form ``<base>@<host>``.
-    port_option: the option with the members' port, if the driver itself connects to their addresses.
     takes: which of CALLS and FENCE it supports. What it does not take is an error.
     policy: which of the policy's driver-specific keys it uses. Setting another one gives a warning.
     instead: option -> the options, those of ``takes`` among them, that cannot be combined with it.
@@ -161,7 +160,6 @@ class DriverOptions(Options):
     """
 
     erlang_names: bool = False
-    port_option: Optional[str] = None
     takes: tuple[str, ...] = ()
     policy: tuple[str, ...] = ()
     instead: Mapping[str, tuple[str, ...]] = field(default_factory=dict)

@@ -33,7 +33,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading i
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.stats import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table as table_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import problem_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import check_variables
 
 from tests.harness.ansible.background import HOW_IT_IS
 from tests.harness.ansible.command import Ansible
@@ -226,7 +226,7 @@ def _event_lines(block: Block, ansible: Ansible) -> None:
 def _unknown_variables(block: Block, ansible: Ansible) -> None:
     subject, *lines = block.text.strip().splitlines()
     names = [line.partition(":")[0] for line in lines]
-    assert problem_of(subject.partition(":")[0], names) == block.text.strip()
+    assert check_variables(subject.partition(":")[0], names) == block.text.strip()
 
 
 def _what_awx_shows(block: Block, ansible: Ansible) -> None:

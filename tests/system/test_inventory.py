@@ -50,14 +50,15 @@ def test_a_run_on_a_topology_uses_the_interpreter_of_the_playbook_and_warns_of_n
     assert "WARNING" not in run.output
 
 
-@pytest.mark.parametrize("name", ["app.yml", "cluster.yml.bak", "cluster.yml", "app.cluster.json"])
+@pytest.mark.parametrize("name", ["cluster.yml.bak", "app.cluster.json"])
 def test_other_files_are_not_ours(ansible: Ansible, tmp_path: Path, name: str) -> None:
     run, data = listed(ansible, write(tmp_path, {"chat": static("a@h")}, name))
     assert "topologies" not in data
 
 
-def test_yaml_with_a_long_ending_is_ours(ansible: Ansible, tmp_path: Path) -> None:
-    assert "topologies" in ansible.inventory(write(tmp_path, {"chat": static("a@h")}, "app.cluster.yaml"))
+@pytest.mark.parametrize("name", ["app.cluster.yaml", "cluster.yml", "App.Cluster.yml", "app.yml"])
+def test_yaml_that_names_the_plugin_is_ours(ansible: Ansible, tmp_path: Path, name: str) -> None:
+    assert "topologies" in ansible.inventory(write(tmp_path, {"chat": static("a@h")}, name))
 
 
 def test_discovered_values_are_never_templates(ansible: Ansible, tmp_path: Path) -> None:

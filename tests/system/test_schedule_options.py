@@ -44,7 +44,7 @@ def refusals(schedule: Scheduler, cases: list[dict[str, Any]]) -> tuple[list[str
     return [said.get(f"said {number}", "-") for number in range(len(cases))], run
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.parametrize("tried", ["systemd", "cron"])
 def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) -> None:
     other = tmp_path / "other"
@@ -57,7 +57,7 @@ def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) 
         ("systemd", {"schedule_name": "Self Heal"}, "schedule_name: is not of 1 to 52 lower-case letters"),
         ("systemd", {"schedule_inventories": []}, "schedule_inventories: is empty"),
         ("cron", {"schedule_inventories": [str(tmp_path / "no.cluster.yml")]}, "there is no such file"),
-        ("cron", {"schedule_inventories": [str(plain)]}, "its name does not end in .cluster.yml"),
+        ("cron", {"schedule_inventories": [str(plain)]}, "its name does not end in cluster.yml"),
         (
             "systemd",
             {"schedule_inventories": [str(twin), str(tmp_path / "app.cluster.yml")]},

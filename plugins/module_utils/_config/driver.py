@@ -9,7 +9,7 @@ from typing import Any, Mapping, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.section import check_values, filled_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_node_name, why_not_a_host
+from ansible_collections.selfheal.cluster.plugins.module_utils._names import HAS_PORT, check_node_name, why_not_a_host
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
     CALLS,
     FENCE,
@@ -44,18 +44,19 @@ def require_names(driver: str, options: DriverOptions, source: Source) -> None:
         option = f"config.nodes[{index}]"
         node = entry if isinstance(entry, Mapping) else {"name": entry}
         if options.erlang_names:
-            _check_host(option, check_node_name(option, node.get("name")), options)
-        # A driver with a port of its own connects to the address; the others hand it to the user's commands.
-        if options.port_option:
-            _check_host(option, str(node.get("address") or node.get("name")), options)
+            check_node_name(option, node.get("name"))
+        # With an address of its own the node answers by its real name, and the planner keeps it.
+        if (options.erlang_names or options.keeps_table) and not node.get("address"):
+            _check_host(option, str(node.get("name")), options.erlang_names)
 
 
-def _check_host(option: str, text: str, options: DriverOptions) -> None:
-    problem = why_not_a_host(text.rpartition("@")[2])
-    if problem:
-        example = "app@10.0.0.1" if options.erlang_names else "10.0.0.1"
-        port = f", and the port in driver_config.{options.port_option}" if ":" in text else ""
-        raise OptionError(option, f"the host in {text!r} {problem}: write the node as {example}{port}")
+def _check_host(option: str, name: str, is_erlang: bool) -> None:
+    problem = why_not_a_host(name.rpartition("@")[2])
+    # The driver etcd itself reports a node with a port, and keeps its member.
+    if problem and (is_erlang or problem != HAS_PORT):
+        port = ", and the port in driver_config.port" if problem == HAS_PORT else ""
+        example = "app@10.0.0.1" if is_erlang else "10.0.0.1"
+        raise OptionError(option, f"the host in {name!r} {problem}: write the node as {example}{port}")
 
 
 def calls_of(options: DriverOptions, params: Mapping[str, Any]) -> dict[str, Optional[list[Any]]]:

@@ -11,7 +11,7 @@ from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, list_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import loose_name, why_not_a_host
+from ansible_collections.selfheal.cluster.plugins.module_utils._names import HAS_PORT, loose_name, why_not_a_host
 from ansible_collections.selfheal.cluster.plugins.module_utils._options import A_DAY, Spec
 
 POLICY_SPEC: Spec = {
@@ -117,8 +117,8 @@ def _why_matches_nothing(pattern: str, erlang_names: bool) -> Optional[str]:
     example = _WILDCARD.sub("x", loose)
     if not _NAME.fullmatch(example):
         return "does not have the form of a name"
-    if erlang_names and why_not_a_host(pattern.rpartition("@")[2]) == "has a port":
-        return "has a port"
+    if erlang_names and why_not_a_host(pattern.rpartition("@")[2]) == HAS_PORT:
+        return HAS_PORT
     return why_not_a_host(loose.rpartition("@")[2]) if example == loose else None
 
 

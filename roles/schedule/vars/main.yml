@@ -22,8 +22,10 @@ __schedule_loop_duration: "{{ __schedule_times.schedule_loop_duration | round(0,
 __schedule_awx_cache: "{{ __schedule_times.schedule_awx_cache | round(0, 'ceil') | int }}"
 __schedule_awx_update_timeout: "{{ __schedule_times.schedule_awx_update_timeout | round(0, 'ceil') | int }}"
 __schedule_given_inventories: "{{ schedule_inventories.split(',') | map('trim') | select if schedule_inventories is string else schedule_inventories }}"
-__schedule_awx_inventories: "{{ schedule_awx_inventories.split(',') | map('trim') | select if schedule_awx_inventories is string else schedule_awx_inventories }}"
-__schedule_awx_credentials: "{{ schedule_awx_credentials.split(',') | map('trim') | select if schedule_awx_credentials is string else schedule_awx_credentials }}"
+__schedule_awx_inventories: >-
+  {{ schedule_awx_inventories.split(',') | map('trim') | select if schedule_awx_inventories is string else schedule_awx_inventories }}
+__schedule_awx_credentials: >-
+  {{ schedule_awx_credentials.split(',') | map('trim') | select if schedule_awx_credentials is string else schedule_awx_credentials }}
 __schedule_awx_galaxy_credentials: >-
   {{ schedule_awx_galaxy_credentials.split(',') | map('trim') | select if schedule_awx_galaxy_credentials is string else schedule_awx_galaxy_credentials }}
 __schedule_awx_notify: "{{ schedule_awx_notify.split(',') | map('trim') | select if schedule_awx_notify is string else schedule_awx_notify }}"

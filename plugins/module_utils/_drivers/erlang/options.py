@@ -11,7 +11,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._options import C
 OPTIONS = DriverOptions(
     {**BEAM, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},
     erlang_names=True,
-    port_option="port",
     takes=(*CALLS, FENCE),
     instead={"preset": (*CALLS, FENCE, "mesh_only"), "disconnect": (FENCE,)},
     other_driver="preset",

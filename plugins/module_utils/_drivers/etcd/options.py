@@ -41,7 +41,6 @@ OPTIONS = DriverOptions(
         "tls": TLS,
         "username": Option(),
     },
-    port_option="client_port",
     policy=("drain", "min_tolerance"),
     keeps_table=True,
 )

@@ -11,7 +11,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._options import D
 OPTIONS = DriverOptions(
     {**BEAM, "grow": Option("bool", default=False)},
     erlang_names=True,
-    port_option="port",
     policy=("accept_loss", "drain", "min_tolerance", "silent_is_dead"),
     keeps_table=True,
     check_source=check_source,

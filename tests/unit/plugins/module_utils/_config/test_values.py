@@ -131,9 +131,8 @@ def test_scope_is_not_split_at_a_blank():
     ("driver", "node", "fact"),
     [
         ("erlang", "app@10.0.0.3:4371", "has a port.*driver_config.port"),
-        ("rabbitmq", {"name": "app@mq3:25672", "address": "10.0.0.3"}, "has a port"),
-        ("erlang", {"name": "app@mq3", "address": "10.0.0.3:4371"}, "has a port"),
-        ("etcd", "10.0.0.3:2379", "has a port.*driver_config.client_port"),
+        ("rabbitmq", {"name": "app@mq3:25672"}, "has a port"),
+        ("etcd", "10.0.0.300", "not a valid IP address"),
         *(("erlang", f"app@{host}", "not a valid") for host in ("10.0.0.3.", "10.0.0.300", "10.0.3", "a..b", "a:b")),
         ("erlang", " ", "is empty"),
     ],
