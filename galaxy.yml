@@ -45,7 +45,6 @@ build_ignore:
   - Makefile
   - antsibull-nox.toml
   - docs/examples
-  - findings
   - molecule
   - noxfile.py
   - pyproject.toml

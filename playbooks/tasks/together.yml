@@ -10,6 +10,7 @@
         topologies: "{{ ansible_play_hosts }}"
         each: "{{ __playbook_each | default(omit) }}"
         node: "{{ __playbook_node | default(omit, true) }}"
+      # With run_once, an unreachable first host ends the play for all hosts. That is why the connection is local.
       run_once: true
       register: converge_result
       # What the first host says of itself, or ansible.cfg of one task, is not for all of them

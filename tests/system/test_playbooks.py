@@ -88,12 +88,17 @@ def test_loops_go_on_side_by_side_or_not_at_all(ansible: Ansible, tmp_path: Path
 def test_the_task_files_of_a_topology_run_whatever_the_first_one_is(
     ansible: Ansible, tmp_path: Path, playbook: str
 ) -> None:
+    """ansible-core 2.19 runs one host's ``tasks_from`` for all hosts, unless ``include_role`` has a loop."""
     empty = {"strategy": "static", "config": {"nodes": []}}
     (tmp_path / "own.yml").write_text("- set_fact: {converge_members: []}\n  name: List them\n")
     own = dict.fromkeys(("list_nodes_tasks", "connect_tasks", "disconnect_tasks"), "own.yml")
     file = _inventory(tmp_path, {"chat": {**empty, "driver_config": {"cookie": COOKIE}}, "web": {**empty, **own}})
+    # With another Python, chat needs tasks of its own too, from another file of the role than web.
+    (tmp_path / "host_vars").mkdir()
+    (tmp_path / "host_vars" / "chat.yml").write_text("ansible_python_interpreter: /usr/bin/python3\n")
     run = ansible.playbook(playbook, "-i", str(file))
     assert [line["host"] for line in run.results if line["task"].endswith("List them")] == ["web"], run.output
+    assert {line["host"] for line in run.results if line["action"].startswith(MEMBERSHIP)} == {"chat"}, run.output
 
 
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS])
@@ -159,7 +164,7 @@ def test_variables_that_nothing_reads_are_an_error_wherever_they_are_from(ansibl
     look_up = f"{{{{ lookup('ansible.builtin.pipe', 'touch {touched}') }}}}"
     for directory, name, variables in (
         ("group_vars", "all", {"topology_polcy": {"prune": look_up}}),
-        ("group_vars", "topologies", {"topology_team": look_up, "topology_own_variables": "{{ ['topology_te*'] }}"}),
+        ("group_vars", "topologies", {"topology_cookie": look_up, "topology_own_variables": "{{ ['topology_c*'] }}"}),
         ("host_vars", "chat", {"schedule_intervall": look_up}),
     ):
         (tmp_path / directory).mkdir(exist_ok=True)
@@ -172,9 +177,10 @@ def test_variables_that_nothing_reads_are_an_error_wherever_they_are_from(ansibl
         result = run.of("chat", MEMBERSHIP)
         head, *lines = result["msg"].splitlines()
         assert head.startswith("topology 'chat': ")
+        assert all(
+            f"[WARNING]: variable {name} is ignored" in run.text for name in ("report_pge", "schedule_intervall")
+        )
         assert lines == [
-            "report_pge: did you mean report_page?",
-            "schedule_intervall: did you mean schedule_interval?",
             "topology_max_round: is not a variable of a topology; did you mean topology_max_rounds?",
             "topology_polcy: is not a variable of a topology; did you mean topology_policy?",
             "topology_policy.prune: is not a variable of a topology, since topology_policy can only be given as a "

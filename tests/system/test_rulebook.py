@@ -31,6 +31,8 @@ RARELY = 3600
 MEMBERSHIP = "selfheal.cluster.membership"
 _SOON = 120
 
+pytestmark = pytest.mark.long
+
 
 @contextmanager
 def _healing(ansible: Ansible, api: KubeDouble, nodes: Sequence[Beam], alone: Beam) -> Iterator[Rulebook]:
@@ -90,7 +92,6 @@ def _overlaps(running: Rulebook, host: str) -> list[tuple[float, float]]:
     return [(ended, began) for (_began, ended), began in zip(spans, following, strict=False) if began < ended]
 
 
-@pytest.mark.long
 def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
     with ExitStack() as stack:
         api = stack.enter_context(kube_api())
@@ -137,7 +138,6 @@ def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
         running.terminate()
 
 
-@pytest.mark.long
 def test_two_topologies_in_one_window_are_one_action_with_events(ansible: Ansible) -> None:
     """E9: the documented rule, whose playbook is limited to both of them; and what becomes of SIGTERM."""
     shown = files(guide("events"))["together.yml"]
@@ -238,6 +238,21 @@ def test_what_changes_during_a_job_launches_another_after_it(ansible: Ansible) -
     assert controller.launched[0] == {"limit": "web", "job_slice_count": 1, "extra_vars": {}}, controller.launched
 
 
+def test_topologies_that_change_together_get_a_job_each(ansible: Ansible) -> None:
+    """With a throttle of ``once_after``, ansible-rulebook would merge their events into one action."""
+    with nameserver({QUERY: ["127.0.8.1"]}) as server, running(Controller()) as controller:
+        topologies = dict.fromkeys(("chat", "web"), web_topology(server))
+        with _healing_by_jobs(
+            ansible, controller, heal_topologies=topologies, heal_interval=0.2, heal_repeat=0
+        ) as healing:
+            for topology in topologies:
+                _wait_launched(healing, controller, topology, 1)
+            server.set_addresses(QUERY, ["127.0.8.1", "127.0.8.2"])
+            for topology in topologies:
+                _wait_launched(healing, controller, topology, 2)
+    assert {launch["limit"] for launch in controller.launched} == set(topologies)
+
+
 def test_a_job_that_hangs_holds_up_no_other_topology(ansible: Ansible) -> None:
     """Each action takes one of the places that ansible-rulebook has for them, here three."""
     topology = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
@@ -252,7 +267,6 @@ def test_a_job_that_hangs_holds_up_no_other_topology(ansible: Ansible) -> None:
             _wait_launched(healing, controller, "chat", 3)
 
 
-@pytest.mark.long
 def test_a_wrong_topology_ends_it_with_a_word_on_what_is_wrong(ansible: Ansible, tmp_path: Path) -> None:
     file = tmp_path / "app.cluster.yml"
     file.write_text("plugin: selfheal.cluster.nodes\ntopologies: {chat: {strategy: dns}}\n")

@@ -3,6 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One attempt at a watch: a list, where no version to watch from is known yet, and the stream of events after it.
 
+The watch starts from the version of a list. The kubernetes client resumes from the version of the last event instead,
+which after the initial events can lie in the past, so that live pods are reported as deleted.
+
 It blocks, so it has a thread of its own. Another thread ends it by aborting its connection.
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """

@@ -6,6 +6,9 @@
 A nameserver gives either the records, which may be none (NOERROR without data, RFC 2308 section 2.2), or a reason why
 its response is no answer. After a reason the next nameserver is asked. NXDOMAIN is such a reason: a zone that is not
 loaded yet, and a mistyped name, look just like a cluster without members.
+
+dnspython's own resolver is not used with a search list: it stops at the first domain in which the name exists, even
+without an address, so that one wildcard record in an earlier domain would hide all members.
 """
 
 from __future__ import annotations

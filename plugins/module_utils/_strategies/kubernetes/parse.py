@@ -168,6 +168,7 @@ def _read_slice(slice_: Any, naming: Naming, batch: PageContent) -> None:
             serving = conditions.get("serving")
             # The API asks its readers to take an unknown condition as ready, and as serving what is ready. A Service
             # with publishNotReadyAddresses calls every pod ready, and only serving tells whether it is.
+            # Slices that are written by hand often leave ready unset, so a test for true would lose live members.
             ready = conditions.get("ready") is not False and serving is not False
             target = endpoint.get("targetRef") or _NOTHING
             is_pod = target.get("kind") == "Pod"
