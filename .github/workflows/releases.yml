@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [trixie, forky, pypi]
+        suite: [trixie, forky]
     env:
       SUITES: ${{ matrix.suite }}
     steps:

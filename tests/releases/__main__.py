@@ -5,8 +5,8 @@
 
     python -m tests.releases [SUITE...]
 
-Without a suite it is Debian's stable one. It ends with 1 where a release or a test is broken, and, with CI=true, where
-something was not tried.
+Without a suite it is all but Debian's testing. It ends with 1 where a release or a test is broken, and, with
+CI=true, where something was not tried.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from itertools import groupby
 from typing import Protocol
 
 from tests.harness.paths import ROOT
-from tests.releases.environment import Environment
+from tests.releases.conda import Conda
 from tests.releases.not_tried import NotTried
 from tests.releases.page import PAGE, Report, Row, load, page, save, told
 from tests.releases.root_folder import RootFolder
-from tests.releases.suites import PYPI, SOFTWARE, SUITES, Software, Suite, belongs
+from tests.releases.suites import SOFTWARE, SUITES, Software, Suite, belongs
 from tests.releases.trial import NOT_TRIED, PASSED, Outcomes, Verdict, Where, judge, run
 
 FOLDERS = ROOT / ".build" / "releases"
@@ -36,10 +36,9 @@ FOLDERS = ROOT / ".build" / "releases"
 def try_suite(suite: Suite, expired: bool) -> Report:
     """All that is in it, one after the other."""
     date = datetime.now(timezone.utc).date().isoformat()
-    place = FOLDERS / suite.name
-    if suite.name == PYPI:
-        return Report(suite.name, date, "", False, tuple(try_all(suite, Environment(place))))
-    folder = RootFolder(suite.name, place, expired=expired)
+    if suite.from_conda:
+        return Report(suite.name, date, "", False, tuple(try_all(suite, Conda())))
+    folder = RootFolder(suite.name, FOLDERS / suite.name, expired=expired)
     began = time.monotonic()
     try:
         folder.prepare()
@@ -51,7 +50,7 @@ def try_suite(suite: Suite, expired: bool) -> Report:
 
 
 class Place(Protocol):
-    """Where a release is installed: a root folder, or an environment of Python."""
+    """Where a release is installed: a root folder, or environments of conda."""
 
     @property
     def python(self) -> str: ...
@@ -80,8 +79,7 @@ def try_all(suite: Suite, place: Place) -> Iterator[Row]:
             continue
         if not belongs(version, series):
             yield Row(name, series, Verdict(NOT_TRIED, f"the suite has {version} by now"))
-        there = partial(run, where=where, environment=SOFTWARE[name].environment)
-        yield Row(name, version, judge(first[name], there, here(SOFTWARE[name])))
+        yield Row(name, version, judge(first[name], here(SOFTWARE[name])))
 
 
 def run_together(tried: Sequence[Software], where: Where) -> dict[str, Outcomes]:
@@ -117,7 +115,7 @@ def main() -> int:
     if unknown := set(given.suites) - set(SUITES):
         parser.error(f"no such suite: {', '.join(sorted(unknown))}; there are {', '.join(SUITES)}")
     words = set()
-    for name in given.suites or ["trixie"]:
+    for name in given.suites or [name for name in SUITES if name != "forky"]:
         report = try_suite(SUITES[name], given.accept_expired)
         # Another run may have tried another suite in the meantime.
         reports = {**load(), name: report}

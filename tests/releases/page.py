@@ -45,8 +45,8 @@ tables below say what became of the tests of each topic with other releases, by 
 each suite.
 
 - **passed**: every test that ran passed, with the version in the table.
-- **broken**: tests failed twice with that version, and pass with this machine's own, so that the tests are sound.
-- **failed**: tests failed twice, and the machine has no such software of its own to compare with.
+- **broken**: tests failed with that version, and pass with this machine's own, so that the tests are sound.
+- **failed**: tests failed, and the machine has no such software of its own to compare with.
 - **not known**: the tests fail with the machine's own version as well.
 - **not tried**: why is beside it. It says nothing about the version.
 

@@ -20,13 +20,6 @@ _MESH = (
     "tests/faults/test_members.py",
 )
 _ANSWERS = "tests/releases/test_answers.py::test_"
-_ANSIBLE = (
-    "tests/system/test_discover_and_converge.py",
-    "tests/system/test_inventory.py",
-    "tests/system/test_modules.py",
-    "tests/system/test_playbooks.py",
-    "tests/system/test_role.py",
-)
 
 
 @dataclass(frozen=True)
@@ -94,19 +87,16 @@ SOFTWARE = {
             "dead and live members replaced, quorum, users, TLS",
             (f"{_ANSWERS}etcd", *(f"tests/system/test_etcd{of}.py" for of in ("", "_members", "_runs"))),
         ),
-        Software("Valkey", ("valkey-server", "valkey-tools"), ("valkey-server",), _STARTS, (f"{_ANSWERS}valkey",)),
-        Software("Redis", ("redis-server", "redis-tools"), ("redis-server",), _STARTS, (f"{_ANSWERS}redis",)),
+        Software("Valkey", ("valkey-server",), ("valkey-server",), _STARTS, (f"{_ANSWERS}valkey",)),
+        Software("Redis", ("redis-server",), ("redis-server",), _STARTS, (f"{_ANSWERS}redis",)),
         Software("Elixir", ("elixir",), ("elixir",), "its nodes are joined", (f"{_ANSWERS}elixir",)),
-        Software(
-            "ansible-core", ("ansible-core",), ("ansible-playbook",), "modules, inventory, playbooks, role", _ANSIBLE
-        ),
     )
 }
 
 
 @dataclass(frozen=True)
 class Suite:
-    """Of Debian, unless it is PyPI.
+    """A release of Debian, or packages of conda-forge.
 
     :param series: of each software in it, as the beginning of a version.
     """
@@ -114,9 +104,9 @@ class Suite:
     name: str
     title: str
     series: dict[str, str]
+    from_conda: bool = False
 
 
-PYPI = "pypi"
 SUITES = {
     suite.name: suite
     for suite in (
@@ -131,8 +121,6 @@ SUITES = {
                 "Knot": "3.4",
                 "BIND": "9.20",
                 "etcd": "3.5",
-                "Valkey": "8.1",
-                "Redis": "8.0",
             },
         ),
         Suite(
@@ -146,12 +134,14 @@ SUITES = {
                 "Knot": "3.5",
                 "BIND": "9.20",
                 "etcd": "3.5",
-                "Valkey": "9.1",
-                "Redis": "8.0",
                 "Elixir": "1.20",
             },
         ),
-        Suite(PYPI, "PyPI, with release candidates", {"ansible-core": "2.22"}),
+        *(
+            Suite(f"rabbitmq-{series}", f"conda-forge: RabbitMQ {series}", {"RabbitMQ": series}, from_conda=True)
+            for series in ("3.12", "3.13", "4.1", "4.2")
+        ),
+        Suite("redis", "conda-forge: Redis and Valkey", {"Redis": "8", "Valkey": "9"}, from_conda=True),
     )
 }
 

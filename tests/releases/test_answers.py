@@ -17,6 +17,7 @@ from tests.harness.erlang.beam import beams, is_whole
 from tests.harness.erlang.clusters import heal
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.waiting import wait_until
+from tests.releases.conda import version_of
 from tests.releases.root_folder import upstream
 
 
@@ -73,11 +74,11 @@ def _answer(request: urllib.request.Request) -> dict[str, object]:
 
 
 def test_valkey(tmp_path: Path) -> None:
-    assert _info("valkey-server", tmp_path)["valkey_version"] == installed("valkey-server")
+    assert _info("valkey-server", tmp_path)["valkey_version"] == version_of("valkey-server")
 
 
 def test_redis(tmp_path: Path) -> None:
-    assert _info("redis-server", tmp_path)["redis_version"] == installed("redis-server")
+    assert _info("redis-server", tmp_path)["redis_version"] == version_of("redis-server")
 
 
 def _info(program: str, directory: Path) -> dict[str, str]:

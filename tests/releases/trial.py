@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests run with a release, and what they say about it.
 
-The rule: what fails is run once more. What passes then is unsteady, and no more is said. What fails again is run with
-what is installed on this machine, outside of the release: where it passes, the test is sound and **the release broke
-it**; where it fails as well, **the test is broken**, or the collection is, and nothing is known about the release.
+No test is repeated. One that fails is run with the software of this machine, outside of the release. If it passes
+there, **the release broke it**. If it fails there too, **the test is broken**, or the collection is.
 Where this machine has no such software to compare with, nobody can say which.
 """
 
@@ -74,7 +73,7 @@ def run(tests: Iterable[str], where: Where, environment: Mapping[str, str]) -> O
             "pyproject.toml",
             "--quiet",
             "-m",
-            "not long or each_release",
+            "not extended",
             "-p",
             "no:cacheprovider",
         ]
@@ -108,29 +107,20 @@ def read(report: str) -> Outcomes:
     return Outcomes(frozenset(passed - failed), frozenset(failed))
 
 
-def judge(
-    first: Outcomes, there: Callable[[Iterable[str]], Outcomes], here: Callable[[Iterable[str]], Outcomes] | None
-) -> Verdict:
+def judge(tried: Outcomes, here: Callable[[Iterable[str]], Outcomes] | None) -> Verdict:
     """
-    :param first: of the tests with the release.
-    :param there: runs some of them once more.
-    :param here: runs them without it, if this machine can.
+    :param tried: of the tests with the release.
+    :param here: runs tests without the release, if this machine can.
     """
-    if not first.failed:
-        if not first.passed:
-            return Verdict(NOT_TRIED, "no test ran")
-        return Verdict(PASSED, passed=len(first.passed))
-    again = there(first.failed)
-    passed = len(first.passed | again.passed)
-    if not again.failed:
-        return Verdict(PASSED, f"at the second attempt: {_names(first.failed)}", passed)
+    passed = len(tried.passed)
+    if not tried.failed:
+        return Verdict(PASSED, passed=passed) if passed else Verdict(NOT_TRIED, "no test ran")
     if here is None:
-        return Verdict(UNDECIDED, f"nothing here to compare with: {_names(again.failed)}", passed)
-    compared = here(again.failed)
-    sound = again.failed & compared.passed
+        return Verdict(UNDECIDED, f"nothing here to compare with: {_names(tried.failed)}", passed)
+    sound = tried.failed & here(tried.failed).passed
     if sound:
         return Verdict(BROKEN, f"passes without it: {_names(sound)}", passed)
-    return Verdict(TEST_BROKEN, f"fails without it too: {_names(again.failed)}", passed)
+    return Verdict(TEST_BROKEN, f"fails without it too: {_names(tried.failed)}", passed)
 
 
 def _names(tests: Iterable[str]) -> str:

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Driver ``rabbitmq`` where members in Khepri lose their disks. With its next change the cluster writes its data to
-such a node, which then looks like any other member, and has no copies of queues."""
+"""Driver ``rabbitmq`` where members in Khepri lose their disks. With its next change the cluster may write its data
+to such a node, which then looks like any other member, and has no replicas of queues."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.harness.erlang.rabbitmq_runs import AT_ONCE, heal, params, refusals
 from tests.harness.own_process import kill_in
 from tests.harness.waiting import wait_until
 
-pytestmark = [pytest.mark.each_release, pytest.mark.long]
+pytestmark = pytest.mark.long
 
 
 def keep_in_khepri(*nodes: Rabbit) -> None:
@@ -48,7 +48,7 @@ def emptied(node: Rabbit, stack: ExitStack) -> Rabbit:
     return again
 
 
-def test_a_node_that_is_a_member_again_by_itself_stays_one_and_gets_its_copies(
+def test_emptied_node_becomes_a_member_and_gets_its_replicas_although_the_cluster_changes_meanwhile(
     rabbits: Rabbits, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with rabbits(3) as nodes, ExitStack() as stack:
@@ -65,7 +65,9 @@ def test_a_node_that_is_a_member_again_by_itself_stays_one_and_gets_its_copies(
                 shop.declare("new", "classic")
             # Its own Khepri ends meanwhile, and starts again.
             is_member = "try length(rabbit_nodes:list_members()) =:= 3 catch _:_ -> false end"
-            wait_until(lambda: members[-1].eval(is_member) == "true", 30, "Khepri to write its data")
+            # RabbitMQ 4.1 and 4.2 leave the node alone, and the driver has to join it.
+            if not members[-1].eval("{text, rabbit_misc:version()}").startswith(("4.1.", "4.2.")):
+                wait_until(lambda: members[-1].eval(is_member) == "true", 30, "Khepri to write its data")
             return await make(self, *arguments)
 
         monkeypatch.setattr(Changes, "make", make_late)

@@ -14,7 +14,8 @@ import pytest
 from tests.harness import apt
 from tests.harness.paths import ROOT
 from tests.releases import __main__ as releases
-from tests.releases import environment, root_folder
+from tests.releases import root_folder
+from tests.releases.conda import Conda
 from tests.releases.not_tried import NotTried
 from tests.releases.page import PAGE, Report, Row, load, page, save, told
 from tests.releases.root_folder import RootFolder, reason, upstream
@@ -34,6 +35,8 @@ from tests.releases.trial import (
 )
 
 MIRROR = "http://mirror.example.test/debian"
+
+pytestmark = pytest.mark.long
 
 
 @pytest.mark.parametrize(
@@ -83,27 +86,24 @@ def ran(passed: str = "", failed: str = "") -> Outcomes:
 
 
 @pytest.mark.parametrize(
-    ("there", "here", "expected"),
+    ("tried", "here", "expected"),
     [
-        ([ran("a b")], [], Verdict(PASSED, passed=2)),
-        ([ran()], [], Verdict(NOT_TRIED, "no test ran")),
-        ([ran("a", "b"), ran("b")], [], Verdict(PASSED, "at the second attempt: b", 2)),
-        ([ran("a", "b"), ran("", "b")], [ran("b")], Verdict(BROKEN, "passes without it: b", 1)),
-        ([ran("a", "b"), ran("", "b")], [ran("", "b")], Verdict(TEST_BROKEN, "fails without it too: b", 1)),
-        ([ran("a", "b"), ran("", "b")], [ran()], Verdict(TEST_BROKEN, "fails without it too: b", 1)),
-        ([ran("a", "b c"), ran("", "b c")], [ran("c", "b")], Verdict(BROKEN, "passes without it: c", 1)),
+        (ran("a b"), [], Verdict(PASSED, passed=2)),
+        (ran(), [], Verdict(NOT_TRIED, "no test ran")),
+        (ran("a", "b"), [ran("b")], Verdict(BROKEN, "passes without it: b", 1)),
+        (ran("a", "b"), [ran("", "b")], Verdict(TEST_BROKEN, "fails without it too: b", 1)),
+        (ran("a", "b"), [ran()], Verdict(TEST_BROKEN, "fails without it too: b", 1)),
+        (ran("a", "b c"), [ran("c", "b")], Verdict(BROKEN, "passes without it: c", 1)),
     ],
 )
 def test_a_release_that_breaks_is_told_from_a_test_that_does(
-    there: list[Outcomes], here: list[Outcomes], expected: Verdict
+    tried: Outcomes, here: list[Outcomes], expected: Verdict
 ) -> None:
-    first, *again = there
-    assert judge(first, answers(*again), answers(*here)) == expected
+    assert judge(tried, answers(*here)) == expected
 
 
 def test_without_anything_to_compare_with_nobody_is_blamed() -> None:
-    again = answers(ran("", "d/t.py::b"))
-    assert judge(ran("a", "d/t.py::b"), again, None) == Verdict(UNDECIDED, "nothing here to compare with: t.py::b", 1)
+    assert judge(ran("a", "d/t.py::b"), None) == Verdict(UNDECIDED, "nothing here to compare with: t.py::b", 1)
 
 
 def test_what_pytest_reports_is_read(tmp_path: Path) -> None:
@@ -280,13 +280,9 @@ def test_a_package_of_another_series_is_tried_and_the_named_one_is_not(monkeypat
     assert found == Row("Redis", "8.2.1", Verdict(PASSED, passed=1))
 
 
-def test_pypi_that_has_none_is_not_tried(fake: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An interpreter of the test makes an environment whose pip finds nothing."""
-    program(fake, "pip", 'echo "ERROR: No matching distribution found for ansible-core<2.23" >&2; exit 1')
-    program(fake, "python3.20", f'[ "$2" != venv ] || {{ mkdir -p "$3/bin"; cp {fake}/pip "$3/bin/python"; }}')
-    found = environment.Environment(tmp_path).install({"ansible-core": "2.22"})
-    assert str(found["ansible-core"]).startswith("pip: ERROR: No matching distribution found for ansible-core")
-    assert not (tmp_path / "made.json").exists()
+def test_a_release_that_conda_lacks_is_not_tried(fake: Path) -> None:
+    program(fake, "micromamba", 'echo "error: nothing provides redis-server 0.1" >&2; exit 1')
+    assert "nothing provides redis-server" in str(Conda().install({"Redis": "0.1"})["Redis"])
 
 
 # --- What is made of it ---

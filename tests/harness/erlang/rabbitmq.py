@@ -16,6 +16,7 @@ Erlang's distribution on one fixed port, without an epmd.
 from __future__ import annotations
 
 import contextlib
+import os
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
@@ -74,6 +75,7 @@ class Rabbit(Beam):
     def wait_ready(self, timeout: float = _STARTS) -> None:
         super().wait_ready(timeout)
         wait_until(lambda: self.eval("rabbit:is_running()") == "true", timeout, f"RabbitMQ on {self.name}")
+        assert not (os.environ.get("TEST_KHEPRI") and self.keeps_mnesia()), "this RabbitMQ does not start with Khepri"
 
     def join(self, member: Rabbit) -> None:
         if self._is_newer():
@@ -172,8 +174,8 @@ class Rabbit(Beam):
         return self.names("rabbit_nodes:list_members()" if self._is_newer() else "mnesia:system_info(db_nodes)")
 
     def keeps_mnesia(self) -> bool:
-        """Whether its member table is Mnesia's, as until RabbitMQ 4.2."""
-        return self.eval("erlang:function_exported(rabbit_mnesia, join_cluster, 2)") == "true"
+        """Whether its member table is in Mnesia, which is the default before RabbitMQ 4.2."""
+        return self.eval("(catch rabbit_khepri:is_enabled()) =:= true") == "false"
 
     def copies(self, queue: str) -> frozenset[str]:
         """The nodes that have one of a quorum queue."""
@@ -289,7 +291,10 @@ def part(one: Rabbit, other: Rabbit) -> None:
 
 @cache
 def _plugins() -> str:
-    """Where Debian keeps RabbitMQ, whose parts are all called plugins."""
+    """Return the directory of RabbitMQ's parts: that of the conda environment on the PATH, or else Debian's."""
+    prefix = Path(shutil.which("rabbitmqctl") or "/usr/sbin/rabbitmqctl").parents[1]
+    if (prefix / "conda-meta").is_dir():
+        return str(prefix / "lib" / "rabbitmq" / "plugins")
     listed = subprocess.run(["dpkg", "-L", "rabbitmq-server"], capture_output=True, text=True, check=True).stdout
     (application,) = (line for line in listed.splitlines() if line.endswith("/ebin/rabbit.app"))
     return str(Path(application).parents[2])

@@ -1,0 +1,54 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Releases from conda-forge, each in an environment of its own. They install in seconds, and need no root."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+
+from tests.harness.paths import ROOT
+from tests.releases.not_tried import NotTried
+from tests.releases.root_folder import reason
+from tests.releases.suites import SOFTWARE
+
+
+class Conda:
+    """The environments of one suite."""
+
+    python = sys.executable
+
+    def __init__(self) -> None:
+        self.path = os.environ["PATH"]
+
+    def install(self, series: Mapping[str, str]) -> dict[str, str | NotTried]:
+        """Install each software, and return its version or why it cannot be tried."""
+        found: dict[str, str | NotTried] = {}
+        for name, wanted in series.items():
+            package = SOFTWARE[name].packages[0]
+            command = [str(ROOT / "scripts" / "with-conda"), f"{package}={wanted}", "printenv", "PATH"]
+            environment = {**os.environ, "PATH": self.path}
+            done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+            if done.returncode:
+                found[name] = NotTried(reason(done.stderr))
+                continue
+            self.path = done.stdout.strip()
+            found[name] = version_in(Path(self.path.partition(os.pathsep)[0]).parent, package)
+        return found
+
+
+def version_in(prefix: Path, package: str) -> str:
+    (record,) = prefix.glob(f"conda-meta/{package}-[0-9]*.json")
+    return json.loads(record.read_text())["version"]
+
+
+def version_of(program: str) -> str | None:
+    """Return the version of the package of this name, if the program on the PATH comes from conda-forge."""
+    prefix = Path(shutil.which(program) or "/usr/bin/none").parents[1]
+    return version_in(prefix, program) if (prefix / "conda-meta").is_dir() else None
