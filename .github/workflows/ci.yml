@@ -20,39 +20,16 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  gates:
-    name: Gates
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - name: Check out
-        uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
-        with:
-          persist-credentials: false
-      - name: Install the Pythons of both ansible-cores
-        uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
-        with:
-          python-version: |
-            3.11
-            3.13
-      - name: Take the newest release of all that is installed
-        if: github.event_name == 'schedule'
-        run: make constraints
-      - name: Run all gates
-        run: make gates
-
   test:
-    name: ${{ matrix.target }}, ansible-core ${{ matrix.core }}
+    name: ${{ matrix.command }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
-        core: ["2.19", "2.21"]
-        target: [test, faults, long, molecule, integration]
+        command: [.ci/run, make test-all]
     env:
-      CORES: ${{ matrix.core }}
-      TARGET: ${{ matrix.target }}
+      COMMAND: ${{ matrix.command }}
     steps:
       - name: Check out
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
@@ -67,9 +44,9 @@ jobs:
       - name: Take the newest release of all that is installed
         if: github.event_name == 'schedule'
         run: make constraints
-      # Mount and network namespaces of tests are root's to make.
+      # Mount and network namespaces of tests are root's to make. The runner's own conda installs from conda-forge.
       - name: Run the tests
-        run: sudo env "PATH=$PATH" "CORES=$CORES" make "$TARGET"
+        run: sudo env "PATH=$PATH:$CONDA/condabin" CI=true sh -c "$COMMAND"
 
   kubernetes:
     name: A real Kubernetes API
@@ -93,4 +70,4 @@ jobs:
       - name: Run the tests of the strategy, the inventory and the role schedule against the cluster
         run: |
           kind get kubeconfig --name selfheal >"$RUNNER_TEMP/kubeconfig"
-          TEST_KUBECONFIG="$RUNNER_TEMP/kubeconfig" make kubernetes
+          TEST_KUBECONFIG="$RUNNER_TEMP/kubeconfig" MARKS= make kubernetes

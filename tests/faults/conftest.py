@@ -1,35 +1,56 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The table of all faults, printed when the last one is over."""
+"""The table of all faults. Each row is checked against the guide, and all are printed at the end."""
 
 from __future__ import annotations
+
+from collections.abc import Iterator
 
 import pytest
 
 from tests.faults.scene import Row
+from tests.harness.paths import ROOT
+from tests.harness.time_limits import longer_time_limits  # noqa: F401
 
-_ROWS = pytest.StashKey[list[Row]]()
+_PAGE = ROOT / "docs" / "docsite" / "rst" / "faults.rst"
 _MESSAGE = 110
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    config.stash[_ROWS] = []
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    for item in items:
+        if item.path.parent.name == "faults":
+            item.add_marker("faults")
 
 
 @pytest.fixture(scope="session")
-def rows(pytestconfig: pytest.Config) -> list[Row]:
-    return pytestconfig.stash[_ROWS]
+def rows() -> list[Row]:
+    """The rows that the running test has made."""
+    return []
 
 
-def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    found = config.stash[_ROWS]
+@pytest.fixture(autouse=True)
+def documented(rows: list[Row], request: pytest.FixtureRequest) -> Iterator[None]:
+    rows.clear()
+    yield
+    for row in rows:
+        text = row.message if len(row.message) <= _MESSAGE else row.message[: _MESSAGE - 1] + "…"
+        # A report's properties reach the summary from the processes of pytest-xdist.
+        request.node.user_properties.append(("fault", (f"{row}; {text}", row.dropped)))
+    page = _PAGE.read_text()
+    assert [str(row) for row in rows if f"\n   {row}, " not in page] == [], "the guide lacks these rows"
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    reports = (report for found in terminalreporter.stats.values() for report in found)
+    ends = (report for report in reports if getattr(report, "when", None) == "teardown")
+    found = sorted(value for report in ends for name, value in report.user_properties if name == "fault")
     if not found:
         return
     write = terminalreporter.write_line
     terminalreporter.section("healthy links under faults, recorded on the members")
     write("source, fault, links before, wrongly dropped, discovery, pruned; what the last run said")
-    for row in found:
-        text = row.message if len(row.message) <= _MESSAGE else row.message[: _MESSAGE - 1] + "…"
-        write(f"{row}; {text}")
-    write(f"{len(found)} faults, {sum(row.dropped for row in found)} healthy links wrongly dropped")
+    for line, _dropped in found:
+        write(line)
+    write(f"{len(found)} faults, {sum(dropped for _line, dropped in found)} healthy links wrongly dropped")

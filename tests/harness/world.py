@@ -17,10 +17,9 @@
     tell HANDLE run COMMAND ...      on the machine, to its end; the answer has its rc and output
     tell HANDLE written              what is on the machine that was not there at first
 
-There always is a nameserver. Of the parts ``kubernetes`` adds an API over HTTPS that lists the same nodes, ``machine``
-a host whose /etc and /var are thrown away (see ``tests.harness.schedule.machine``). With ``rabbitmq`` the nodes are
-RabbitMQ's, and their peers are those in their member table. A supervisor that nobody tells anything for IDLE seconds
-ends as if it were told to.
+There always is a nameserver. The part ``machine`` adds a host whose /etc and /var are thrown away (see
+``tests.harness.schedule.machine``).
+A supervisor ends by itself after IDLE seconds without a command.
 """
 
 from __future__ import annotations
@@ -42,14 +41,11 @@ from typing import Any
 
 from tests.harness.dns.nameserver import Nameserver, nameserver
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, join, write_cookie
-from tests.harness.erlang.rabbitmq import Rabbit
 from tests.harness.loopback import free_port, loopback_addresses
 
 IDLE = 1800
 MOST_NODES = 16
 QUERY = "app.example.test"
-SELECTOR = "app=app"
-_SLICE = "app-of-the-world"
 
 
 class World:
@@ -60,11 +56,9 @@ class World:
         self._directory = directory
         self._addresses = loopback_addresses(MOST_NODES)
         self._port = free_port(self._addresses[0])
-        self._is_rabbitmq = "rabbitmq" in parts
         self._nodes: dict[str, Beam] = {}
         self._published: list[str] = []
         self._nameserver: Nameserver = stack.enter_context(nameserver())
-        self._api: Any = None
         self._machine: Any = None
         cookie_file = write_cookie(directory, COOKIE)
         for _node in range(nodes):
@@ -80,8 +74,6 @@ class World:
             "query": QUERY,
             **self._nameserver.config,
         }
-        if "kubernetes" in parts:
-            self._add_kubernetes()
         if "machine" in parts:
             self._add_machine()
         self.publish(*self._nodes)
@@ -94,7 +86,7 @@ class World:
     def ask(self) -> dict[str, dict[str, Any]]:
         return {
             name: {
-                "peers": sorted(node.members() - {name} if isinstance(node, Rabbit) else node.peers()),
+                "peers": sorted(node.peers()),
                 "lost": sorted(set(node.downs())),
                 "published": name in self._published,
             }
@@ -105,8 +97,6 @@ class World:
         addresses = [self._nodes[name].address for name in names]
         self._published = list(names)
         self._nameserver.set_addresses(QUERY, addresses)
-        if self._api:
-            self._api.set_slice(_SLICE, [self._api.endpoint(address) for address in addresses])
 
     def start_node(self) -> str:
         node = self._launch()
@@ -134,22 +124,10 @@ class World:
 
     def _launch(self) -> Beam:
         address = self._addresses.pop(0)
-        node = (
-            Rabbit(address, self._directory, self._port)
-            if self._is_rabbitmq
-            else Beam(f"{BASENAME}@{address}", address, self._directory, port=self._port)
-        )
+        node = Beam(f"{BASENAME}@{address}", address, self._directory, port=self._port)
         self._stack.callback(node.kill)
         self._nodes[node.name] = node
         return node
-
-    def _add_kubernetes(self) -> None:
-        # It takes a second to import
-        from tests.harness.kubernetes.double import kube_api
-
-        self._api = self._stack.enter_context(kube_api())
-        self._api.add_slice(_SLICE, service="app", labels={"app": "app"})
-        self.facts["kubernetes"] = {**self._api.auth, "namespace": self._api.namespace, "selector": SELECTOR}
 
     def _add_machine(self) -> None:
         from tests.harness.schedule.machine import ANSIBLE_PLAYBOOK, Machine

@@ -59,7 +59,7 @@ def test_what_was_measured_is_kept(tmp_path: Path) -> None:
     assert findings.read(tmp_path / "work.json") == found
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.timeout(_MINUTES)
 @pytest.mark.parametrize("row", ROWS)
 def test_each_piece_of_work_can_be_measured(row: str) -> None:

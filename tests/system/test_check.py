@@ -25,6 +25,8 @@ UNTOLD = {
 }
 NAMES = ("chat", "gone", "pay", "web")
 
+pytestmark = pytest.mark.long
+
 
 def _topology(nodes: list[Beam]) -> dict[str, Any]:
     return {

@@ -33,6 +33,8 @@ MEMBERSHIP = "selfheal.cluster.membership"
 LABELS = {"app": "chat"}
 TIMEOUT = 6.0
 
+pytestmark = pytest.mark.long
+
 
 class Pods:
     """Real nodes, each in its pod."""

@@ -127,7 +127,7 @@ class Page:
         return text.replace("/etc/chat/cookie", str(self._cookie))
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.timeout(1800)
 def test_word_by_word(ansible: Ansible, tmp_path: Path) -> None:
     addresses = loopback_addresses(3)

@@ -16,6 +16,8 @@ from tests.harness.waiting import wait_until
 _SLEEP = "sys:suspend(global_name_server)"
 _WAKE = "sys:resume(global_name_server)"
 
+pytestmark = pytest.mark.long
+
 
 @pytest.mark.parametrize("count", [2, 5])
 def test_a_busy_member_is_told_and_nobody_has_to_leave(count: int) -> None:

@@ -21,6 +21,8 @@ from tests.harness.erlang.clusters import MODES, connects_itself, heal, lost
 
 FENCE = {"fence": True}
 
+pytestmark = pytest.mark.long
+
 
 @pytest.mark.parametrize("mode", MODES)
 def test_a_node_that_connects_itself_stays_out_until_it_is_desired_again(mode: str) -> None:

@@ -28,5 +28,10 @@ def test_a_forked_command_fails_as_a_started_one(ansible: Ansible) -> None:
 
 def _settings(ansible: Ansible) -> list[str]:
     """All but a directory that has another name each time."""
-    lines = ansible.run("ansible-config", "dump", ANSIBLE_TIMEOUT="8").ok().stdout.splitlines()
+    # It loads each of Ansible's own callbacks, of which some are deprecated.
+    lines = (
+        ansible.run("ansible-config", "dump", ANSIBLE_TIMEOUT="8", ANSIBLE_DEPRECATION_WARNINGS="false")
+        .ok()
+        .stdout.splitlines()
+    )
     return [line for line in lines if not line.startswith("DEFAULT_LOCAL_TMP")]

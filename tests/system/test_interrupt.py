@@ -30,6 +30,8 @@ both_ways = pytest.mark.parametrize(
     [pytest.param(False, id="in process"), pytest.param(True, id="as a module", marks=pytest.mark.long)],
 )
 
+pytestmark = pytest.mark.long
+
 
 def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
     return {

@@ -18,6 +18,8 @@ from tests.harness.ansible.inventories import SECRET, bare, dns, evaluate, liste
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.paths import ROOT
 
+pytestmark = pytest.mark.long
+
 
 @pytest.mark.parametrize(
     ("broken", "expected"),

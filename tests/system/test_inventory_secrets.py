@@ -49,7 +49,8 @@ def test_a_vaulted_secret_stays_encrypted(ansible: Ansible, tmp_path: Path) -> N
     )
     file = write(tmp_path, topologies)
     assert SECRET not in ansible.run("ansible-inventory", "--list", "-i", str(file)).ok().output
-    assert evaluate(ansible, file, "chat", "topology_driver_config.cookie") == SECRET
+    # ansible-core 2.22 redacts a decrypted value in all output.
+    assert evaluate(ansible, file, "chat", "topology_driver_config.cookie | reverse") == SECRET[::-1]
 
 
 def test_config_may_use_lookups_and_extra_variables(ansible: Ansible, tmp_path: Path) -> None:

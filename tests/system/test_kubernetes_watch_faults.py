@@ -23,7 +23,7 @@ from tests.harness.kubernetes.double import KubeDouble
 from tests.harness.kubernetes.watching import PATIENCE, PODS, api_with_a_pod, opened, params_of, requests, watching
 from tests.harness.waiting import wait_until
 
-pytestmark = pytest.mark.double("a real cluster has no faults on demand")
+pytestmark = [pytest.mark.long, pytest.mark.double("a real cluster has no faults on demand")]
 
 
 @pytest.fixture

@@ -30,6 +30,8 @@ LONG = 300
 """Seconds that no test waits for."""
 QUERY = "app.example.test"
 
+pytestmark = pytest.mark.long
+
 
 def by_dns(server: Nameserver, nodes: list[Beam], **options: Any) -> dict[str, Any]:
     return {
@@ -193,7 +195,7 @@ def test_in_check_mode_it_looks_once(ansible: Ansible) -> None:
 @pytest.mark.parametrize(
     ("options", "problem"),
     [
-        ({"duration": -1}, "duration: -1.0 is not between 0 and 31622400 seconds"),
+        ({"duration": -1}, "duration: '-1' is not between 0 and 31622400 seconds"),
         ({"interval": "often"}, "interval: 'often' is not a duration"),
         ({"interval": "0"}, "interval: '0' is not between 0.1 and 86400 seconds"),
         ({"interval": "ttl"}, "interval: 'ttl' is for records of DNS, and strategy 'static' has none: give seconds"),

@@ -23,6 +23,8 @@ from tests.harness.waiting import wait_until
 LONG = 300
 """Seconds that no test waits for: whatever happens sooner was told by the watch."""
 
+pytestmark = pytest.mark.long
+
 
 class World:
     def __init__(self, api: KubeDouble, nodes: list[Beam], running: Run, file: Path) -> None:

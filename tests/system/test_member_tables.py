@@ -24,6 +24,8 @@ from tests.harness.loopback import loopback_addresses
 MESH_ONLY: dict[str, Any] = {"driver_config": {"mesh_only": True}}
 FENCE: dict[str, Any] = {"policy": {"fence": True}}
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture(scope="module")
 def strangers() -> Iterator[list[Rabbit]]:

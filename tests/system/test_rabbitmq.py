@@ -24,8 +24,6 @@ from tests.harness.erlang.rabbitmq import Rabbits, cluster, without_disk
 from tests.harness.erlang.rabbitmq_runs import AT_ONCE, LIVE, heal, params, refusals
 from tests.harness.waiting import wait_until
 
-pytestmark = pytest.mark.each_release
-
 
 def test_three_fresh_nodes_become_one_cluster_and_a_dead_one_is_replaced(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(4) as nodes:
@@ -277,7 +275,7 @@ def test_nodes_that_lose_their_disks_in_turn_come_back_by_the_same_names_and_no_
             assert [link["node"] for link in result["connected"]] == [emptied.name], result["warnings"]
             assert (result["verdict"], result["warnings"]) == ("whole", [])
             assert emptied.members() == nodes[0].members() == nodes[0].copies("orders") == members.keys()
-            wait_until(lambda node=emptied: node.stream_end() == 0, 60, "RabbitMQ to fill the copy of the stream")  # type: ignore[misc]
+            wait_until(lambda node=emptied: node.stream_end() == 0, 60, "RabbitMQ to fill the copy of the stream")
         nodes[0].kill()
         wait_until(lambda: emptied.knows_leader("orders"), 60, "a leader")
         with client(emptied.address) as shop:

@@ -24,8 +24,6 @@ from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.own_process import begin, end, kill_in
 from tests.harness.waiting import wait_until
 
-pytestmark = pytest.mark.each_release
-
 
 @pytest.mark.long
 def test_nothing_is_changed_on_doubt(rabbits: Rabbits, tmp_path: Path) -> None:

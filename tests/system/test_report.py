@@ -35,6 +35,8 @@ BROKEN = {
 
 Open = Callable[..., Page]
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture(scope="module")
 def chromium(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Open]:
@@ -172,7 +174,6 @@ def _check_without_network(shown: Page, file: Path) -> None:
     assert shown.evaluate("document.scripts.length") == 0
 
 
-@pytest.mark.long
 def test_the_only_topology_and_it_fails(ansible: Ansible, files: Files, chromium: Open, tmp_path: Path) -> None:
     for broken in ({"strategy": "static", "config": {"nodes": []}, "drivr": "x"}, BROKEN):
         run = files.run(CONVERGE, _inventory(tmp_path, pay=broken))
@@ -202,7 +203,6 @@ def test_a_topology_whose_host_is_unreachable_is_on_the_page(files: Files, chrom
         assert files.samples()['failed{topology="far"}'] == 1
 
 
-@pytest.mark.long
 def test_results_can_be_handed_over_and_what_is_wrong_with_the_files_is_said(
     ansible: Ansible, files: Files, chromium: Open, tmp_path: Path
 ) -> None:
@@ -219,7 +219,7 @@ def test_results_can_be_handed_over_and_what_is_wrong_with_the_files_is_said(
         ({"report_page": str(tmp_path / "none" / "x.html")}, "x.html cannot be written: No such file or directory"),
         ({"report_metrics": str(tmp_path)}, "cannot be written: Is a directory"),
         ({"report_page": str(files.page), "report_mode": "rw"}, "mode: 'rw' is not an octal number"),
-        ({"report_page": str(files.page), "report_refresh": -1}, "refresh: -1 is not a number of seconds"),
+        ({"report_page": str(files.page), "report_refresh": -1}, "refresh: '-1' is not at least 0 seconds"),
         ({}, "one of the following is required: page, metrics"),
     ):
         failed = apply(**wrong)

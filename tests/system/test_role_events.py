@@ -20,6 +20,8 @@ from tests.harness.http_service import Handler, HttpService, running
 CONVERGE = "selfheal.cluster.converge"
 TOLD = "told.txt"
 
+pytestmark = pytest.mark.long
+
 
 def _topology(nodes: list[Beam], **options: Any) -> dict[str, Any]:
     return {
@@ -52,7 +54,6 @@ def _told(directory: Path) -> list[str]:
     return (directory / TOLD).read_text().splitlines() if (directory / TOLD).exists() else []
 
 
-@pytest.mark.long
 def test_each_event_calls_its_task_file_once_and_check_mode_calls_none(ansible: Ansible, tmp_path: Path) -> None:
     files = {"on_join": _write_down(tmp_path, "joined.yml"), "on_leave": _write_down(tmp_path, "left.yml")}
     with beams(4) as nodes:
@@ -142,7 +143,6 @@ class Webhook(HttpService):
         handler.answer(200, b"ok")
 
 
-@pytest.mark.long
 def test_the_webhook_of_the_guide_is_told_when_the_verdict_changes(ansible: Ansible, tmp_path: Path) -> None:
     with beams(3, basename="chat") as nodes, running(Webhook()) as webhook:
         recipe = Recipe(ansible, tmp_path, "webhook", nodes)

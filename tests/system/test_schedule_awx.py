@@ -18,7 +18,7 @@ from tests.harness.http_service import status
 from tests.harness.schedule.awx import ANOTHER, OURS, SECRET, URL, Scheduler
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_from_nothing_to_nothing(schedule: Scheduler, controller: Awx) -> None:
     would = schedule.run("--check").ok()
     assert "would make the execution environment, credential, project, inventory, job template, schedule" in would.text
@@ -145,7 +145,7 @@ def _check_objects(controller: Awx) -> None:
     assert due["rrule"] == "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL=1"
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_what_somebody_else_made_stays_as_it_is(schedule: Scheduler, controller: Awx) -> None:
     default = controller.add("organizations", {"name": "Default", "description": "The default one"})
     schedule.options |= {"schedule_awx_organization": "Default", "schedule_secrets": {}}
@@ -179,7 +179,7 @@ def test_what_awx_cannot_do_is_refused_with_the_way_out(schedule: Scheduler, con
         playbook="mine.yml",
         awx_image="",
         awx_project_url="",
-        secrets={"ANSIBLE_VAULT": "x", "tower": "y"},
+        secrets={"ANSIBLE_VAULT": SECRET, "tower": ANOTHER},
     )
     schedule.fails("schedule_interval: 90: ", "schedule_awx_inventories: is empty", interval=90, awx_inventories=[])
     assert controller.requests == []

@@ -16,7 +16,7 @@ def _write(schedule: Scheduler, name: str, **strategies: str) -> None:
     (schedule.repository / name).write_text(f"plugin: selfheal.cluster.nodes\ntopologies:\n{topologies}")
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_mistakes_in_the_inventories_are_told_when_the_role_runs(schedule: Scheduler, controller: Awx) -> None:
     controller.no_container = "no such image"
     schedule.fails("could not update the project", "RuntimeError: no such image")
@@ -52,7 +52,7 @@ def test_mistakes_in_the_inventories_are_told_when_the_role_runs(schedule: Sched
     assert sorted(host["name"] for host in controller.all("hosts")) == ["chat", "web"]
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_what_is_of_another_organization_or_in_use_stays(schedule: Scheduler, controller: Awx) -> None:
     galaxy = controller.one("credentials", name="Ansible Galaxy")["id"]
     controller.add("organizations", {"name": "Ops", "description": "theirs", "galaxy_credentials": [galaxy]})

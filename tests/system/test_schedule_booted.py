@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import base64
 import json
-import os
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -28,13 +27,7 @@ OWN = "/etc/selfheal/selfheal"
 PATIENCE = 120
 LONG = 600
 """Seconds that no test waits for."""
-pytestmark = [
-    pytest.mark.timeout(1800),
-    pytest.mark.skipif(
-        os.environ.get("TEST_SYSTEMD") != "1",
-        reason="TEST_SYSTEMD=1 has a Debian installed and booted for it, which takes root and minutes",
-    ),
-]
+pytestmark = [pytest.mark.booted, pytest.mark.timeout(1800)]
 
 
 @pytest.fixture(scope="module")

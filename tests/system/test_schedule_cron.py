@@ -50,7 +50,7 @@ def cron(host: Machine) -> Iterator[subprocess.Popen[str]]:
         process.communicate()
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_a_tick_of_cron_heals(schedule: Scheduler) -> None:
     with beams(3) as nodes:
         schedule.inventory(chat=of_nodes(nodes))
@@ -64,7 +64,7 @@ def test_a_tick_of_cron_heals(schedule: Scheduler) -> None:
         assert is_whole(nodes)
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_no_run_starts_while_another_goes_on_and_none_goes_on_for_ever(schedule: Scheduler) -> None:
     with faulty_nameserver(silence) as server:
         config = {**server.config, "query": "app.example.test", "node_basename": "app", "timeout": 600}
@@ -85,7 +85,7 @@ def test_no_run_starts_while_another_goes_on_and_none_goes_on_for_ever(schedule:
         wait_until(lambda: schedule.host.run("sh", "-c", lock).returncode == 0, PATIENCE, "all processes to end")
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_no_run_outlives_its_user_or_the_schedule(schedule: Scheduler) -> None:
     host, before = schedule.host, schedule.host.written()
     with faulty_nameserver(silence) as server:
@@ -108,7 +108,7 @@ def test_no_run_outlives_its_user_or_the_schedule(schedule: Scheduler) -> None:
     assert host.written() == before
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_a_schedule_moves_from_one_backend_to_the_other(schedule: Scheduler) -> None:
     host, before = schedule.host, schedule.host.written()
     schedule.apply(schedule_cron_log=None).ok()
@@ -142,7 +142,7 @@ def test_no_link_that_its_user_makes_leads_root_elsewhere(schedule: Scheduler) -
         assert "Permission denied" in done.stdout, done.stdout
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_from_nothing_to_a_job_and_back_to_nothing(schedule: Scheduler) -> None:
     before = schedule.host.written()
     options = {

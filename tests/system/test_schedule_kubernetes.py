@@ -91,7 +91,7 @@ def deleted(*objects: str) -> list[str]:
     return [f"delete {one}" for one in objects]
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.timeout(1800)
 def test_there_changed_and_away_again(schedule: Schedule, api: KubeApi, control: Control | RealControl) -> None:
     schedule.topologies(chat_in(control, "prod"))
@@ -164,7 +164,7 @@ SOMEBODYS: dict[str, dict[str, Any]] = {
 }
 
 
-@pytest.mark.long
+@pytest.mark.extended
 @pytest.mark.timeout(1800)
 def test_what_somebody_else_has_made_is_left_alone(
     schedule: Schedule, api: KubeApi, control: Control | RealControl
@@ -353,6 +353,7 @@ def said(schedule: str, problem: str, host: str, run: Run) -> bool:
     return True
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("namespace", "name"), [("2024", "on"), (2024, "1e3")])
 def test_names_stay_text_and_durations_become_seconds(schedule: Schedule, namespace: str | int, name: str) -> None:
     schedule.topologies({"chat": {**CHAT, "config": {"namespaces": "no, 007", "node_basename": "chat"}}})

@@ -19,7 +19,7 @@ from tests.harness.schedule.kubernetes import NAME, NAMESPACE, Schedule, connect
 LOOKUPS = ("endpoint_slices", "endpoints", "pods")
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_it_may_do_what_its_topologies_need_and_no_more(ansible: Ansible) -> None:
     with any_control(NAMESPACE, "prod", "other") as (api, control):
 

@@ -46,7 +46,7 @@ def is_sound(host: Machine, *units: str) -> None:
     assert float(exposure) < 1.5, judged
 
 
-@pytest.mark.long
+@pytest.mark.extended
 def test_from_nothing_to_a_timer_to_a_loop_and_back_to_nothing(schedule: Scheduler) -> None:
     before = written(schedule)
     secret = {"schedule_secrets": {"CHAT_COOKIE": SECRET}}
@@ -139,6 +139,7 @@ def test_what_loops_heals_again_and_ends_when_it_is_told_to(schedule: Scheduler)
         wait_until(lambda: not any(node.names("nodes(hidden)") for node in nodes), PATIENCE, "the module to end")
 
 
+@pytest.mark.long
 def test_percent_in_a_url_stays_text_and_durations_become_seconds(schedule: Scheduler) -> None:
     proxy = "http://me:p%40ss%C3%A9%s@proxy.test:3128"
     lines = [f"HTTPS_PROXY={proxy} SHARE=5%", "FILE=%d/own ESCAPED=http://a%%40b@proxy.test"]

@@ -30,6 +30,8 @@ MEMBERSHIP = "selfheal.cluster.membership"
 ECHOING = "echoing"
 """The namespace for which the API server answers with the token that it was sent."""
 
+pytestmark = pytest.mark.long
+
 
 class World:
     """Nodes, an API that lists them, and the user's own files, which are the only ones that may hold a secret."""
@@ -156,7 +158,6 @@ def world(tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
         yield World(directory, nodes, api, cookie)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("way", [pytest.param({}, id="in process"), pytest.param(PACKED, id="as modules")])
 def test_modules(world: World, way: dict[str, Any]) -> None:
     static = {"strategy": "static", "config": {"nodes": [node.name for node in world.nodes]}}

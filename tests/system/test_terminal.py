@@ -21,6 +21,8 @@ CONVERGE = "selfheal.cluster.converge"
 STATUS = "selfheal.cluster.status"
 HEADINGS = "TOPOLOGY  VERDICT  NODES  ISLANDS  UNREACHABLE  REFUSED  DONE"
 
+pytestmark = pytest.mark.long
+
 
 def _inventory(directory: Path, topologies: dict[str, Any]) -> str:
     file = directory / "app.cluster.yml"

@@ -23,12 +23,15 @@ from tests.harness.erlang.simulated import address, simulated
 from tests.harness.kubernetes.credential_plugin import CredentialPlugin
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.kubernetes.watching import params_of, requests
+from tests.harness.loopback import free_port
 from tests.harness.waiting import wait_until
 
 CONVERGE = "selfheal.cluster.converge"
 LONG = 60
 OF_ONE = 5
 """The threads of a process in which one run waits for a nameserver."""
+
+pytestmark = pytest.mark.long
 
 
 def topology(nodes: list[Beam], **options: Any) -> dict[str, Any]:
@@ -92,10 +95,11 @@ def test_what_is_wrong_with_one_topology_is_its_own(ansible: Ansible, tmp_path: 
 
 def test_each_is_read_as_a_task_of_its_own_reads_it(ansible: Ansible, tmp_path: Path) -> None:
     """Whatever the first host, ansible.cfg and the file say: templates with ``hostvars``, dates, options left out."""
+    # ansible-core 2.22 redacts each value of an encrypted file in all output, so the port is not a short number.
     alone = {
         "strategy": "static",
         "config": {"nodes": ["app@127.0.0.1"]},
-        "driver_config": {"cookie": COOKIE, "port": 1},
+        "driver_config": {"cookie": COOKIE, "port": free_port("127.0.0.1")},
     }
     servers = "{{ ['server'] | map('extract', hostvars, 'ansible_host') | map('regex_replace', '^', 'app@') | list }}"
     file = inventory(

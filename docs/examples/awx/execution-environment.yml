@@ -11,7 +11,7 @@ dependencies:
   python_interpreter:
     package_system: python3
   ansible_core:
-    package_pip: ansible-core ~= 2.21.0
+    package_pip: ansible-core ~= 2.22.0
   ansible_runner:
     package_pip: ansible-runner
   # The collection says itself which libraries it needs

@@ -108,4 +108,4 @@ def _free_port(address: str) -> int:
             tcp.bind((address, 0))
             with contextlib.suppress(OSError):
                 udp.bind(tcp.getsockname())
-                return tcp.getsockname()[1]
+                return int(tcp.getsockname()[1])

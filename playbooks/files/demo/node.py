@@ -11,6 +11,7 @@ import select
 import subprocess
 import time
 from pathlib import Path
+from typing import IO, cast
 
 # Answers each line of its input with the names that it is connected to, and those that it lost since it was last asked;
 # the end of its input is its own end.
@@ -64,8 +65,7 @@ class Node:
 
     def says(self) -> dict[str, list[str]]:
         """``peers``: what the node itself lists; ``lost``: each connection that went down since it was last asked."""
-        self._process.stdin.write(b"?\n")
-        self._process.stdin.flush()
+        os.write(cast(IO[bytes], self._process.stdin).fileno(), b"?\n")
         peers, lost = self._line(10).split("|")
         return {"peers": sorted(peers.split()), "lost": sorted(lost.split())}
 
@@ -76,7 +76,7 @@ class Node:
     def _line(self, timeout: float) -> str:
         """The next line, without its end; read byte by byte, so that none is left in a buffer that select can't see."""
         deadline = time.monotonic() + timeout
-        descriptor = self._process.stdout.fileno()
+        descriptor = cast(IO[bytes], self._process.stdout).fileno()
         line = b""
         while not line.endswith(b"\n"):
             if not select.select([descriptor], [], [], max(0.0, deadline - time.monotonic()))[0]:

@@ -27,7 +27,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Any
+from typing import IO, Any, Callable, cast
 
 from nameserver import NameServer
 from node import Node
@@ -112,7 +112,7 @@ def supervise(playbook: int, directory: Path) -> None:
         except (OSError, RuntimeError) as error:
             sys.exit(str(error))
         while True:
-            readable = select.select([listener, playbook], [], [], max(0.0, deadline - time.monotonic()))[0]
+            readable = select.select([listener.fileno(), playbook], [], [], max(0.0, deadline - time.monotonic()))[0]
             if not readable or playbook in readable:
                 return
             with listener.accept()[0] as connection:
@@ -138,9 +138,10 @@ def start() -> None:
         pass_fds=[playbook],
         start_new_session=True,
     )
-    report = supervisor.stdout.readline().decode()
+    output = cast(IO[bytes], supervisor.stdout)
+    report = output.readline().decode()
     if not report.startswith("{"):
-        sys.exit(report + supervisor.stdout.read().decode())
+        sys.exit(report + output.read().decode())
     print(report, end="")
 
 
@@ -165,7 +166,12 @@ def _answer(world: World, connection: socket.socket) -> tuple[str, dict[str, Any
     connection.settimeout(5)
     try:
         verb, *arguments = json.loads(connection.makefile("rb").read())
-        verbs = {"start_node": world.start_node, "publish": world.publish, "ask": world.ask, "stop": lambda: None}
+        verbs: dict[str, Callable[..., Any]] = {
+            "start_node": world.start_node,
+            "publish": world.publish,
+            "ask": world.ask,
+            "stop": lambda: None,
+        }
         return verb, {"result": verbs[verb](*arguments)}
     except Exception as error:
         return "", {"error": f"{type(error).__name__}: {error}"}

@@ -32,7 +32,10 @@ def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> t
     with patch_module_args({"topology": "chat", "secret": SECRET, **options}), pytest.raises(SystemExit):
         run(Command(SPEC, work))
     captured = capsys.readouterr()
-    return json.loads(captured.out), captured.out + captured.err
+    result = json.loads(captured.out)
+    # By this key ansible-core 2.22 hands a module's secrets to the controller, which removes it and masks them.
+    result.pop("_ansible_new_secrets", None)
+    return result, json.dumps(result) + captured.err
 
 
 def raising(error: BaseException) -> Work:

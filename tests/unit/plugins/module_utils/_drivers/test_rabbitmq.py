@@ -76,8 +76,8 @@ def planned(
 
 
 def test_the_largest_cluster_counts_and_then_who_has_data() -> None:
-    assert main_of({**clustered(A), **clustered(B, C)}).observer == B  # type: ignore[union-attr]
-    assert main_of({**clustered(A), **clustered(B, data=frozenset({"queue orders"}))}).observer == B  # type: ignore[union-attr]
+    assert main_of({**clustered(A), **clustered(B, C)}).observer == B
+    assert main_of({**clustered(A), **clustered(B, data=frozenset({"queue orders"}))}).observer == B
     assert main_of({}) is None
 
 
