@@ -6,11 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import combinations
 
 import pytest
 
-from tests.harness.erlang.beam import Beam, beams, is_whole
+from tests.harness.erlang.beam import Beam, beams, is_whole, wait_whole
 from tests.harness.erlang.clusters import forget, heal, lost
 from tests.harness.waiting import wait_until
 
@@ -43,18 +42,23 @@ def test_two_halves_are_healed_and_nobody_loses_a_link(six: list[Beam]) -> None:
     assert heal(six)["changed"] is False
 
 
-def test_a_link_that_is_missing_alone_is_made(six: list[Beam]) -> None:
-    """On a busy machine ``global`` may never finish with links that are made by hand too fast under ``once``. Under
-    ``never`` it may not finish while a link is missing, so nothing is waited for there (OTP 25)."""
-    _part(six)
-    is_once = six[0].eval("application:get_env(kernel, dist_auto_connect)") == "{ok,once}"
-    for node, other in combinations(six, 2):
-        if {node, other} != {six[1], six[2]}:
-            node.connect(other)
-            if is_once:
-                wait_until(lambda: all(one.steady() for one in six), 30, "global to be synchronised")
-    assert heal(six)["converged"]
-    assert is_whole(six)
+@pytest.mark.parametrize("auto_connect", ["once", "never"])
+def test_a_link_that_is_missing_alone_is_made(auto_connect: str) -> None:
+    """The link is cut out of a steady mesh, which only lasts without ``prevent_overlapping_partitions``.
+
+    A mesh that is built by hand without that link sometimes leaves ``global`` unfinished for good (OTP 25).
+    """
+    with beams(6, pop=False, arguments=["-kernel", "dist_auto_connect", auto_connect]) as six:
+        assert heal(six)["converged"]
+        wait_whole(six)
+        one, other = six[1:3]
+        one.eval(f"erlang:disconnect_node('{other.name}')")
+        wait_until(lambda: one.name not in other.peers() and one.steady() and other.steady(), 30, "the link to be gone")
+        forget(six)
+        result = heal(six)
+        assert [{link["observer"], link["node"]} for link in result["connected"]] == [{one.name, other.name}]
+        assert (result["converged"], lost(six)) == (True, {})
+        wait_whole(six)
 
 
 def test_a_prune_costs_the_others_nothing_and_it_can_come_back(six: list[Beam]) -> None:
