@@ -141,7 +141,8 @@ SUITES = {
             Suite(f"rabbitmq-{series}", f"conda-forge: RabbitMQ {series}", {"RabbitMQ": series}, from_conda=True)
             for series in ("3.12", "3.13", "4.1", "4.2")
         ),
-        Suite("redis", "conda-forge: Redis and Valkey", {"Redis": "8", "Valkey": "9"}, from_conda=True),
+        # Valkey has a program redis-server too, so Redis comes last and is first on the PATH.
+        Suite("redis", "conda-forge: Redis and Valkey", {"Valkey": "9", "Redis": "8"}, from_conda=True),
     )
 }
 

@@ -219,7 +219,7 @@ def test_results_can_be_handed_over_and_what_is_wrong_with_the_files_is_said(
         ({"report_page": str(tmp_path / "none" / "x.html")}, "x.html cannot be written: No such file or directory"),
         ({"report_metrics": str(tmp_path)}, "cannot be written: Is a directory"),
         ({"report_page": str(files.page), "report_mode": "rw"}, "mode: 'rw' is not an octal number"),
-        ({"report_page": str(files.page), "report_refresh": -1}, "refresh: '-1' is not at least 0 seconds"),
+        ({"report_page": str(files.page), "report_refresh": -1}, "refresh: '-1' is less than 0 seconds"),
         ({}, "one of the following is required: page, metrics"),
     ):
         failed = apply(**wrong)

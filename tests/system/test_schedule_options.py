@@ -63,8 +63,8 @@ def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) 
             {"schedule_inventories": [str(twin), str(tmp_path / "app.cluster.yml")]},
             "another one has the same name",
         ),
-        ("systemd", {"schedule_interval": 0}, "schedule_interval: 0.0 is not more than 0"),
-        ("systemd", {"schedule_deadline": -1}, "schedule_deadline: -1.0 is not more than 0"),
+        ("systemd", {"schedule_interval": 0}, "schedule_interval: 0 is not more than 0"),
+        ("systemd", {"schedule_deadline": -1}, "schedule_deadline: -1 is less than 0"),
         ("systemd", {"schedule_watch": True}, "schedule_watch: only a process that stays can watch"),
         ("systemd", {"schedule_watch": "maybe"}, "schedule_watch: maybe is none of auto, true and false"),
         # H3

@@ -65,8 +65,8 @@ def duration_of(option: str, given: Any, least: float = 0.0, most: float = math.
     if seconds is None or not math.isfinite(seconds):
         raise OptionError(option, f"{given!r} is not a duration: {_DURATIONS}")
     if not least <= seconds <= most:
-        allowed = f"at least {least:g}" if most == math.inf else f"between {least:g} and {most:.0f}"
-        raise OptionError(option, f"{given!r} is not {allowed} seconds")
+        problem = f"less than {least:g}" if most == math.inf else f"not between {least:g} and {most:.0f}"
+        raise OptionError(option, f"{given!r} is {problem} seconds")
     return seconds
 
 
