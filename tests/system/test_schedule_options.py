@@ -15,6 +15,8 @@ from tests.harness.schedule.machine import ANSIBLE_PLAYBOOK
 from tests.harness.schedule.role import SECRET, Scheduler, scheduler
 
 ROLE = "selfheal.cluster.schedule"
+BACKENDS = ("systemd", "cron")
+
 pytestmark = pytest.mark.timeout(1800)
 
 
@@ -45,7 +47,7 @@ def refusals(schedule: Scheduler, cases: list[dict[str, Any]]) -> tuple[list[str
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("tried", ["systemd", "cron"])
+@pytest.mark.parametrize("tried", BACKENDS)
 def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) -> None:
     other = tmp_path / "other"
     other.mkdir()
@@ -67,8 +69,10 @@ def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) 
         ("systemd", {"schedule_deadline": -1}, "schedule_deadline: -1 is less than 0"),
         ("systemd", {"schedule_watch": True}, "schedule_watch: only a process that stays can watch"),
         ("systemd", {"schedule_watch": "maybe"}, "schedule_watch: maybe is none of auto, true and false"),
-        # H3
-        ("systemd", {"schedule_intervall": 5}, "schedule_intervall: did you mean schedule_interval?"),
+        *(
+            (one, {"schedule_intervall": 5, "schedule_interval": "soon"}, "'soon' is not a duration")
+            for one in BACKENDS
+        ),
         ("cron", {"schedule_loop": True}, "schedule_loop: the backend cron starts runs and keeps none alive"),
         ("systemd", {"schedule_secrets": {"CHAT-COOKIE": SECRET}}, "CHAT-COOKIE: is no name of an environment"),
         ("systemd", {"schedule_secrets": {"CHAT_COOKIE": ""}}, "CHAT_COOKIE: is empty or no text"),
@@ -92,3 +96,4 @@ def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) 
             assert words != "-", case
         assert schedule.host.written() == before
         assert SECRET not in run.output
+        assert "[WARNING]: variable schedule_intervall is ignored: did you mean schedule_interval?" in run.text
