@@ -42,7 +42,8 @@ _RANGES = (
 _LONGEST = {"absent_for": 7 * A_DAY, "confirmation_interval": A_DAY}
 _DRIVER_SPECIFIC = ("accept_loss", "drain", "min_tolerance", "silent_is_dead")
 _WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
-_NAME = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+")
+# The driver etcd tells two members of one name apart as "name (id)", which is split at its blank.
+_NAME = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")
 _MISSING_LIVE = 300.0
 """Seconds for which a live member has to be missing from a source whose complete answers may lack some."""
 _MISSING_TABLE = 600.0

@@ -121,6 +121,10 @@ def test_comma_in_brackets_stays_in_its_pattern():
     assert topology(policy={"protect": "app@10.0.0.[1,2], web@*"}).policy.protect == ("app@10.0.0.[1,2]", "web@*")
 
 
+def test_etcd_member_may_be_protected_by_the_name_that_is_shown():
+    assert topology(driver="etcd", policy={"protect": ["kv2 (8e9e05c5)"]}).policy.protect == ("kv2", "(8e9e05c5)")
+
+
 def test_scope_is_not_split_at_a_blank():
     found = topology(policy={"scope": "web@ *"})
     assert not found.policy.in_scope("app@10.0.0.1")
