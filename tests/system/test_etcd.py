@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import hashlib
 import re
+import time
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import changes, driver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import changes, driver, gateway
 from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
 
@@ -57,6 +58,31 @@ def test_a_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
         assert [event["event"] for event in result["events"]][0] == "joined"
         assert result["verdict"] == "whole", result["warnings"]
         assert heal(wanted)["changed"] is False
+
+
+def test_a_member_that_hears_late_of_its_vote_does_not_hold_up_the_next(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A busy member applies its promotion after the leader has confirmed it, and calls itself a learner until then."""
+    real, promoted_at = gateway.Gateway.call, []
+
+    async def call(self: gateway.Gateway, what: str, seconds: float, **content: Any) -> Any:
+        answer = await real(self, what, seconds, **content)
+        if what == "cluster/member/promote":
+            promoted_at.append(time.monotonic())
+        is_late = promoted_at and time.monotonic() < promoted_at[0] + 1
+        if is_late and what == "maintenance/status" and f"//{self.host}:" in first.peer_url:
+            return {**answer, "isLearner": True}
+        return answer
+
+    with etcds(1) as members:
+        first, second = members.newcomer(), members.newcomer()
+        wanted = [*members, first, second]
+        heal(wanted)
+        first.start(joins=[members[0]])
+        wait_until(first.is_healthy, 30, "the newcomer")
+        monkeypatch.setattr(gateway.Gateway, "call", call)
+        result = heal(wanted)
+        assert promoted_at
+        assert refusals(result) == {second.name: "awaiting_start"}, result["warnings"]
 
 
 def test_nobody_new_is_added_while_a_member_that_stays_is_dead() -> None:

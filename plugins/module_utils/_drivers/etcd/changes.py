@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.answers import Listed, list_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.answers import Listed, list_in, status_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import (
     NOT_FOUND,
     UNAVAILABLE,
@@ -63,7 +64,12 @@ async def promote(members: EtcdMembers, action: Action, member: Listed) -> Outco
                     return Pending("it is still behind the leader, and gets its vote once it has caught up")
             await asyncio.sleep(_POLL)
 
-    return await _changed(members, action, call)
+    outcome = await _changed(members, action, call)
+    if isinstance(outcome, Done):
+        # Until the member has heard of its vote, it would count as a silent voter and hold up the next newcomer.
+        with contextlib.suppress(UnreachableError, Refused, ValueError, KeyError):
+            await until(lambda: _votes(members.gateway(action.node), members.seconds), members.seconds)
+    return outcome
 
 
 async def remove(members: EtcdMembers, action: Action, member: Listed) -> Outcome:
@@ -91,6 +97,10 @@ async def hand_over(members: EtcdMembers, leader: str, to: Listed) -> None:
     :raises Refused: it is no longer the leader, or the other one is not ready.
     """
     await members.gateway(leader).call("maintenance/transfer-leadership", members.seconds, targetID=str(to.id))
+
+
+async def _votes(gateway: Gateway, seconds: float) -> bool:
+    return not status_in(await gateway.call("maintenance/status", seconds)).learner
 
 
 async def _is_off(gateway: Gateway, member: Listed, seconds: float) -> bool:
