@@ -56,7 +56,7 @@ SOFTWARE = {
             "RabbitMQ",
             ("rabbitmq-server",),
             ("erl", "rabbitmqctl"),
-            "nodes joined and replaced, data that is kept, partition; links changed by nobody",
+            "nodes joined and replaced, data that is kept, partition; the driver erlang leaves their links alone",
             (
                 "tests/system/test_rabbitmq.py",
                 "tests/system/test_rabbitmq_doubt.py",

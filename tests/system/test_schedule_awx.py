@@ -169,7 +169,7 @@ def test_what_awx_cannot_do_is_refused_with_the_way_out(schedule: Scheduler, con
     schedule.fails("schedule_loop", "systemd", loop=True)
     schedule.fails(
         "schedule_interval: 30: AWX starts jobs in whole minutes, so take 60 or a multiple of it",
-        "schedule_awx_inventories: inventories, ../a.cluster.yml: is no path inside the project",
+        "schedule_awx_inventories: inventories, ../a.cluster.yml: must be a file in the project",
         "schedule_playbook: AWX runs playbooks of the project",
         "schedule_awx_image: is required",
         "schedule_awx_project_url: is required",

@@ -51,7 +51,7 @@ options:
     default: auto
   pause:
     description:
-      - The time after an event in which there is no other one for the same topology. Changes in that time are reported
+      - The minimum time between two events for one topology. Changes in that time are reported
         together at its end.
     type: str
     default: "5"

@@ -18,8 +18,8 @@
         else: "schedule_awx_inventories: is empty, name at least one file of the project that ends in .cluster.yml"
       - met: "{{ __schedule_awx_unusable | length == 0 }}"
         else: >-
-          schedule_awx_inventories: {{ __schedule_awx_unusable | join(', ') }}: is no path inside the project that ends in cluster.yml (not a directory
-          either: of its files one that cannot be read would be left out, and its topologies removed)
+          schedule_awx_inventories: {{ __schedule_awx_unusable | join(', ') }}: must be a file in the project whose name ends in cluster.yml.
+          A directory is refused: an unreadable file in it would be skipped, and its topologies removed
       - met: "{{ schedule_inventories | length == 0 }}"
         else: "schedule_inventories: AWX reads inventory files from the project, so name their paths there in schedule_awx_inventories"
       - met: "{{ schedule_playbook == 'selfheal.cluster.converge' }}"
