@@ -14,9 +14,9 @@ from typing import Any
 
 from ansible import constants as C
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import LOADS_FOR_SECOND_TASK, load
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events_shown import EventTailer, show
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import InProcess
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.ahead import LOADS_FOR_SECOND_TASK, load
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.events_shown import EventTailer, show
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import InProcess
 
 load()  # by the main process, which imports an action plugin before it forks
 

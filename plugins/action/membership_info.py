@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.modules.membership_info import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import LOADS_FOR_SECOND_TASK
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import InProcess
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.ahead import LOADS_FOR_SECOND_TASK
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import InProcess
 
 
 class ActionModule(InProcess):

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.modules.membership_pause import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import InProcess
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import InProcess
 
 
 class ActionModule(InProcess):

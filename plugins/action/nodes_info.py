@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.modules.nodes_info import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import InProcess
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import InProcess
 
 
 class ActionModule(InProcess):

@@ -17,19 +17,21 @@ from ansible.utils.display import Display
 from ansible.vars.hostvars import HostVars, HostVarsVars
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.modules import membership, membership_info
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import load_runs
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events_shown import EventTailer, show
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.ahead import load_runs
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.events_shown import EventTailer, show
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import (
     isolated,
     request_of,
     short_secrets,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._interruption import run_under_way
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._loop_among_others import loop_seconds, tell_failure
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._outcome_of_host import TOGETHER
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._parent import ending_with_parent
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._process_of_runs import HandOver, ProcessOfRuns
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._together import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import run_under_way
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_among_others import (
+    loop_seconds,
+    tell_failure,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.parent import ending_with_parent
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.process_of_runs import HandOver, ProcessOfRuns
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.together import (
     arguments_of,
     diffs_of,
     has_to_tell,
@@ -40,6 +42,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._together import 
     run_together,
     warnings_of,
 )
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.outcomes import TOGETHER
 
 _COMMANDS = {"membership": membership.COMMAND, "membership_info": membership_info.COMMAND}
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TypeVar
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._interruption import let_runs_end_first
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import let_runs_end_first
 
 T = TypeVar("T")
 

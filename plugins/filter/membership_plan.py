@@ -17,21 +17,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy im
     policy_of,
     policy_warnings,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    FAILED,
-    KEEP,
-    Discovery,
-    Observation,
-    Plan,
-    Policy,
-    Unreachable,
-    View,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.listing import discovery_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.listing import discovery_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import PluginError, checked
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError, checked
 
 _FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(DeclaredFacts)}
 

@@ -22,18 +22,18 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
     watch_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks.options import OPTIONS
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import FACTS_SPEC
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_steps import next_step
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import FACTS_SPEC
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import (
     PluginError,
     checked,
     plain,
     source_from,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._steps import next_step
 
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "check_mode": {"type": "bool", "default": False},

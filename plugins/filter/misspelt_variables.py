@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import warn_of_typos
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import warn_of_typos
 
 
 def misspelt_variables(names: list[str], own: Any = ()) -> list[str]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._outcome_of_host import outcomes
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.outcomes import outcomes
 
 
 def report_hosts(

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import plain
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule_kubernetes import objects_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import plain
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import objects_of
 
 
 def schedule_kubernetes_objects(

@@ -130,11 +130,11 @@ from ansible.inventory.host import Host
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable, to_safe_group_name
 from ansible.template import trust_as_template
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Source
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._ahead import expect
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._garbage import collector_paused
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.ahead import expect
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.garbage import collector_paused
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import (
     TAKEN_NAMES,
     check_filters,
     check_keys,
@@ -147,9 +147,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file i
     problem_vars,
     without_copies,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_problems import InventoryProblems
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_text import content_of, is_cluster_file
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import (
     PluginError,
     digest_of,
     discovery_from,
@@ -157,6 +155,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import (
     source_from,
     without_secrets,
 )
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.problems import InventoryProblems
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import content_of, is_cluster_file
 
 _AT_ONCE = 8
 _KEY = trust_as_template("__keyed_group")

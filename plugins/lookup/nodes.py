@@ -68,9 +68,9 @@ from typing import Any
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._client_files import remove_files
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.client_files import remove_files
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import (
     PluginError,
     discovery_from,
     plain,

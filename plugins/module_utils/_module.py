@@ -8,15 +8,14 @@ from __future__ import annotations
 from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.selfheal.cluster.plugins.module_utils._bundle import ARGUMENT
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     ClusterError,
     FailedWithResult,
     MissingLibraryError,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._similar import unknown_options
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import unknown_options
 
 
 class Request(NamedTuple):
@@ -76,11 +75,6 @@ class ClusterModule(AnsibleModule):
     @property
     def request(self) -> Request:
         return Request(self.params, self.check_mode, self.no_log_values)
-
-    def _load_params(self) -> None:
-        """Without the sources that the module came in: they are no option, and belong in no log and no result."""
-        super()._load_params()  # type: ignore[no-untyped-call]
-        self.params.pop(ARGUMENT, None)
 
     def fail_json(self, msg: str, **kwargs: Any) -> NoReturn:
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.

@@ -457,11 +457,11 @@ from dataclasses import replace
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.events_file import EventsFile
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.failing import failing_on
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.failing import failing_on
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events_file import EventsFile
 
 
 def run_module(request: Request) -> Returned:
@@ -470,9 +470,9 @@ def run_module(request: Request) -> Returned:
 
 def _run(request: Request) -> Returned:
     # The action plugin imports this file for its options, also where the module runs elsewhere.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run.pace import pace_of
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
+    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import pace_of
+    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
+    from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
 
     params = request.params
     topology = topology_of(params)
@@ -485,7 +485,7 @@ def _run(request: Request) -> Returned:
     if request.check_mode or not pace.duration:
         return converge(topology, request.check_mode, params["max_rounds"], params["full"], memory, events.append)
     # A single run is over in the time that it takes to load.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run.loop import keep_whole
+    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import keep_whole
 
     try:
         kept = keep_whole(topology, params["max_rounds"], params["full"], pace, events.append, memory)

@@ -284,16 +284,16 @@ plan:
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.failing import failing_on
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.failing import failing_on
 
 
 def run_module(request: Request) -> Returned:
     # The action plugin imports this file for its options, also where the module runs elsewhere.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run.explain import explain
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import inspect
+    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.explain import explain
+    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
+    from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
 
     params = request.params
     node = params["node"]

@@ -151,11 +151,11 @@ notes:
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import DISCOVERY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import FailedWithResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import FAILED, PARTIAL
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, PARTIAL
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.listing import listing_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.listing import listing_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
 
 from tests.benchmarks import peak_memory
 from tests.harness.erlang.beam import COOKIE

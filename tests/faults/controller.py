@@ -62,7 +62,7 @@ class Controller:
 
 def _main() -> None:
     from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-    from ansible_collections.selfheal.cluster.plugins.module_utils._run import result as _result
+    from ansible_collections.selfheal.cluster.plugins.module_utils._results import record as _result
 
     from tests.harness.erlang.clusters import outcome
 

@@ -12,7 +12,7 @@ from contextlib import ExitStack, contextmanager
 import dns.message
 import pytest
 from ansible.module_utils.common.validation import check_type_list
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.faults.scene import Row, Scene, options
 from tests.harness.dns.faults import FaultyNameserver, faulty_nameserver, records

@@ -18,8 +18,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import d
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import Switchboard
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.handshake import Handshake
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import TermError
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import resources, stream
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
     resolver,
     resolver_exchange,

@@ -9,10 +9,10 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.moment import Moment, now
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.outside import Outside
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment, now
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.outside import Outside
 
 from tests.harness.erlang.clusters import with_warnings
 from tests.harness.etcd import Member

@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Done, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 
 async def problem_of(driver: Driver, action: Action, desired: Sequence[Node]) -> str | None:

@@ -24,8 +24,8 @@ _RUN = """
 import functools, importlib, json, os, signal, sys
 HOME = "ansible_collections.selfheal.cluster.plugins.module_utils."
 topology_of = importlib.import_module(HOME + "_config.topology").topology_of
-memory_of = importlib.import_module(HOME + "_run.memory.memory").memory_of
-converge = importlib.import_module(HOME + "_run.runs").converge
+memory_of = importlib.import_module(HOME + "_state.memory").memory_of
+converge = importlib.import_module(HOME + "_reconcile.runs").converge
 
 params, memory, killed_in = map(json.loads, sys.argv[1:])
 if killed_in:

@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import prune
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
 
 from tests.harness.clock import within
 from tests.harness.erlang.beam import Beam, beams, is_whole, join

@@ -15,8 +15,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
 
 from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.certificates import CertificateAuthority

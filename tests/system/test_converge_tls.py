@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError, RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
 
 from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.certificates import CertificateAuthority

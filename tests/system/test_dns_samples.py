@@ -13,15 +13,15 @@ import random
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Answered, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import Absences
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import Caches
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.history import History
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.loop import Loop
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.pace import Pace
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.result import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.round import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import Loop
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.virtual_time import run

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Mapping
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     COMPLETE,
     FAILED,
     PARTIAL,

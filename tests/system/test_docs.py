@@ -19,21 +19,21 @@ import kubernetes_validate
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner import prune, table
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules import (
-    base,
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules import base
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import (
     exclusive,
     joins_alone,
     pairwise,
     transitive,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.parse import parse as hosts_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events_shown import shown as event_line
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import TOPOLOGY_KEYS
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.events_shown import shown as event_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import check_variables
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.stats import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table as table_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import check_variables
 
 from tests.harness.ansible.background import HOW_IT_IS
 from tests.harness.ansible.command import Ansible

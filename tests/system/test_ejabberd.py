@@ -16,9 +16,10 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import settle
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError, RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, beams

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import connect
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules import exclusive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import exclusive
 
 from tests.harness.erlang.beam import beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import heal, lost

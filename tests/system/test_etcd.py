@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import changes, driver, gateway
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.etcd import Member, etcds, hex_ids

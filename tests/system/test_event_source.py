@@ -13,8 +13,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._event_source import SPEC, emit_events
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._membership_events import LISTS_NOBODY
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.membership_changes import LISTS_NOBODY
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source import SPEC, emit_events
 
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.eda.event_source import (

@@ -16,8 +16,9 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import settle
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Action, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 
 from tests.harness.exec.files import Files, shell
 from tests.harness.outcomes import problem_of

@@ -14,8 +14,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError, RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
 
 from tests.harness.ansible.background import MEMBERSHIP, SOON, is_alive, run
 from tests.harness.ansible.command import Ansible

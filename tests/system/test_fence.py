@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang i
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import MODES, connects_itself, heal, lost

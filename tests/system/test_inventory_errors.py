@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.inventory.nodes import DOCUMENTATION
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import TOPOLOGY_KEYS
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import SECRET, bare, dns, evaluate, listed, static, write

@@ -11,9 +11,9 @@ from collections.abc import Callable
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import connect
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest, list_all
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 from tests.benchmarks.api import NAMESPACE, api, pods
 from tests.benchmarks.discover_pods import discovered

@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import auth, stream, watch, watch_attempt
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import WatchDecoder
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.erlang.hosts import Namespace
 from tests.harness.kubernetes.double import KubeDouble

@@ -16,8 +16,9 @@ from pathlib import Path
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.driver import RabbitDriver
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Action, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Failed, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 
 from tests.harness.amqp import Publisher, client, connecting
 from tests.harness.erlang.rabbitmq import Rabbits, cluster, without_disk

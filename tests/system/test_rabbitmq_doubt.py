@@ -14,7 +14,7 @@ from typing import Any, cast
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import is_gone_call
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
 from tests.harness.amqp import client
 from tests.harness.erlang.beam import COOKIE, beam, beams, epmd

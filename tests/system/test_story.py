@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.explain import explain
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.explain import explain
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write

@@ -8,9 +8,13 @@ from __future__ import annotations
 from typing import Any, Mapping, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.section import check_values, filled_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import HAS_PORT, check_node_name, why_not_a_host
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import (
+    HAS_PORT,
+    check_node_name,
+    why_not_a_host,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     CALLS,
     FENCE,
     DriverOptions,

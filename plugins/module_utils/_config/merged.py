@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Any, Iterable
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Options
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Options
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 

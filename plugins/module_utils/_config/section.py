@@ -8,8 +8,13 @@ from __future__ import annotations
 from typing import Any, Mapping
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, list_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import DURATION, Option, Options, check_own
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    DURATION,
+    Option,
+    Options,
+    check_own,
+)
 
 
 def filled_in(path: str, chosen: str, options: Options, given: Mapping[str, Any]) -> dict[str, Any]:

@@ -11,8 +11,8 @@ from typing import Any, Callable, Collection, Mapping, Optional
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.section import check_values, filled_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of, time_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     CALLS,
     Options,
     Source,
@@ -188,7 +188,7 @@ def fail_on_of(given: Collection[str]) -> list[str]:
     known = (*VERDICTS, BUSY)
     for word in words:
         if word not in known:
-            from ansible_collections.selfheal.cluster.plugins.module_utils._similar import did_you_mean
+            from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
 
             hint = did_you_mean(str(word), known)
             raise OptionError("fail_on", f"{word!r} is none of {', '.join(known)}{hint}")

@@ -35,8 +35,10 @@ from __future__ import annotations
 
 from typing import Callable, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, Node, Observation, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Done, Failed, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 Report = Callable[[Action, Outcome], None]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Callable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import DriverOptions, Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Topology
 
 if TYPE_CHECKING:  # who asks for options alone does not need it
     from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver

@@ -30,7 +30,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.handshak
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import TermError
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls, TlsStream
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.wire import Wire
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
     Address,
     DeadlinePassed,
@@ -41,6 +40,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
     literal,
     shared_out,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 
 _TLS_ALERT = b"\x15\x03"
 _AMQP = b"AMQP"

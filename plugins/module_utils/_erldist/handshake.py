@@ -24,7 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     NameInUse,
     WrongNode,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 
 _EXTENDED_REFERENCES = 1 << 2
 _FUN_TAGS = 1 << 4

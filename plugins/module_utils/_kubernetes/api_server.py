@@ -20,11 +20,6 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
-    ClusterError,
-    MissingLibraryError,
-    PortForwardError,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
     Address,
     DeadlinePassed,
@@ -43,6 +38,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth 
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import forget_tokens
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    ClusterError,
+    MissingLibraryError,
+    PortForwardError,
+)
 
 if TYPE_CHECKING:
     from websockets.asyncio.client import ClientConnection

@@ -19,7 +19,6 @@ import ssl
 from dataclasses import dataclass, field
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import (
     Loaded,
     client_configuration,
@@ -40,6 +39,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token
     TokenConfiguration,
     load_service_account,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"

@@ -23,7 +23,6 @@ import time
 from datetime import datetime
 from typing import Any, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import masked, one_line
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
     MalformedError,
@@ -34,6 +33,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.share
     Credentials,
     shared_credentials,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 SECONDS = 60.0
 """Time limit of a plugin. It is long, since some ask a cloud for a token and retry."""

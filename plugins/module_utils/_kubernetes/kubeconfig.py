@@ -15,11 +15,6 @@ import threading
 import traceback
 from typing import Any, Mapping, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
-    DiscoveryError,
-    MissingLibraryError,
-    OptionError,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import credentials_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.impersonation import impersonation
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
@@ -33,6 +28,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.proxies import is_proxied
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import (
     token_configuration_of,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    DiscoveryError,
+    MissingLibraryError,
+    OptionError,
 )
 
 _IMPORTING = threading.Lock()

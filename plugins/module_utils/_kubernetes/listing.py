@@ -17,11 +17,6 @@ from functools import partial
 from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
 from urllib.parse import urlencode
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
-    ClusterError,
-    DiscoveryError,
-    OptionError,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread, within
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.advice import (
     about_break,
@@ -48,6 +43,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resou
     without_bulk,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import forget_tokens
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    ClusterError,
+    DiscoveryError,
+    OptionError,
+)
 
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000

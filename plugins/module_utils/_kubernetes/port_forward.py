@@ -15,13 +15,13 @@ import contextlib
 import socket
 from typing import TYPE_CHECKING, Callable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import (
     CLOSING,
     ApiServer,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
 
 if TYPE_CHECKING:
     from websockets.asyncio.client import ClientConnection

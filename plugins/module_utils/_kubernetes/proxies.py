@@ -11,7 +11,7 @@ from typing import Any, Optional
 from urllib.parse import unquote, urlsplit
 from urllib.request import getproxies
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, MissingLibraryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, MissingLibraryError
 
 _NO_URL = (
     "the proxy on the way to the API server (HTTPS_PROXY, HTTP_PROXY or ALL_PROXY of the environment) is not a URL "

@@ -22,7 +22,6 @@ from functools import partial
 from typing import AbstractSet, Any, Callable, Coroutine, Iterator, Mapping, NamedTuple, Optional, Sequence
 from urllib.parse import quote
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import way_to
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import (
@@ -32,6 +31,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch
     Watch,
     until_one_fails,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 
 _GATHERING = 0.5
 """Seconds for further topologies to come, before a watch begins with all of them."""

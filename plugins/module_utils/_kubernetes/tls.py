@@ -11,7 +11,7 @@ import traceback
 from hashlib import sha256
 from typing import Any, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, MissingLibraryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, MissingLibraryError
 
 
 def require_urllib3() -> None:

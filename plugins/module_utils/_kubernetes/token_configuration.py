@@ -14,7 +14,7 @@ import ssl
 from dataclasses import dataclass, field
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 _FILE, _DATA = "certificate-authority", "certificate-authority-data"
 _ADDRESS = ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")

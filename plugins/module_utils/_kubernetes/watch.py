@@ -11,7 +11,6 @@ import random
 import threading
 from typing import AbstractSet, Any, Callable, Coroutine, Iterable, Mapping, Optional, Protocol, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError, DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
     AbortableConnection,
@@ -26,6 +25,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch
     SilentError,
     WatchAttempt,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, DiscoveryError
 
 SHORTEST = 1.0
 """Seconds that a stream must last to count as working. What ended a shorter one would end the next one at once too."""

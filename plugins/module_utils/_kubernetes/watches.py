@@ -9,7 +9,6 @@ import random
 from asyncio import sleep
 from typing import Any, Callable, Coroutine, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, connect
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest
@@ -22,6 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch
     Watch,
     until_one_fails,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 
 async def watch_lists(

@@ -7,15 +7,10 @@ from __future__ import annotations
 
 from typing import Iterator
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    KEEP,
-    NOT_READY,
-    TERMINATING,
-    Action,
-    Discovery,
-    Observation,
-    Policy,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, TERMINATING, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 

@@ -8,19 +8,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Iterator, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._graph import islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    CONNECT,
-    FAILED,
-    PRUNE,
-    REFUSE,
-    Absence,
-    Action,
-    Discovery,
-    Observation,
-    Plan,
-    Policy,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.connect import connect_actions
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import prune_actions, undesired_members
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import not_whole, without_links

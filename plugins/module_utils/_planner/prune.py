@@ -8,20 +8,16 @@ from __future__ import annotations
 from fnmatch import fnmatchcase
 from typing import Iterator, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    COMPLETE,
-    KEEP,
-    PRUNE,
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import loose_name
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, PRUNE, REFUSE, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import (
     PRUNED_LATELY,
-    REFUSE,
     Absence,
-    Action,
-    Discovery,
-    Observation,
     Policy,
     minutes,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import loose_name
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import OTHER_MEMBERSHIP, may_not_leave
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 

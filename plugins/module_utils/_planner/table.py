@@ -12,14 +12,10 @@ from __future__ import annotations
 
 from typing import Iterable, Iterator, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    CONNECT,
-    REFUSE,
-    Action,
-    Observation,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, REFUSE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import RABBITMQ
 
 OTHER_MEMBERSHIP = "other_membership"
 

@@ -7,14 +7,9 @@ from __future__ import annotations
 
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    FAILED,
-    PARTIAL,
-    READY,
-    Discovery,
-    Observation,
-    Plan,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, PARTIAL, READY, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
 
 DISCOVERY_FAILED = "discovery_failed"
 NO_NODE_ANSWERS = "no_node_answers"

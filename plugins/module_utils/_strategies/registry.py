@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import Any, Callable, Coroutine, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Source, StrategyOptions
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source, StrategyOptions
 
 NAMES = (
     *("kubernetes", "dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"),

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from typing import Any, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import NODE_STATES, READY, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_name, same_address, same_text
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, StrategyOptions
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_name, same_address, same_text
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NODE_STATES, READY, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions
 
 OPTIONS = StrategyOptions({"nodes": Option("list", elements="raw", required=True, may_be_empty=True)})
 

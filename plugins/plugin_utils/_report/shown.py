@@ -16,7 +16,7 @@ from ansible import constants as C
 from ansible.plugins.action import ActionBase
 from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._outcome_of_host import Outcome, outcomes
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.outcomes import Outcome, outcomes
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import TableLine
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import BAD, GOOD, NOTICE, WARN

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inert import inert
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.inert import inert
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, by_name
 
 

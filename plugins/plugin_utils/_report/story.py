@@ -9,7 +9,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.story import unknown
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_explanation import unknown
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
     StoryRow,

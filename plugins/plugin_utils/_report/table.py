@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import NO_NODE_ANSWERS
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.causes import causes, few
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped, readable
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
     ActionRow,

@@ -9,7 +9,7 @@ from collections.abc import Sized
 from typing import NamedTuple
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner import verdict
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.causes import causes
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"

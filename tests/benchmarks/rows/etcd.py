@@ -14,8 +14,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
 
 from tests.benchmarks.findings import Finding, in_turn
 from tests.harness.etcd import CLIENT_PORT, Member, Members, etcds

@@ -11,12 +11,8 @@ import time
 import tracemalloc
 from collections.abc import Callable, Iterator, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    Discovery,
-    Node,
-    Observation,
-    View,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
 from tests.benchmarks.findings import Finding

@@ -16,7 +16,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.driver import ErlangDriver
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node, Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 
 from tests.benchmarks import wait_calm
 from tests.benchmarks.findings import Finding, in_turn

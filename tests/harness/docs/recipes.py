@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
 
 from tests.harness.ansible.command import TOGETHER, Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole, write_cookie

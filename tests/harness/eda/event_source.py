@@ -12,8 +12,8 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._event_source import emit_events
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source import emit_events
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError
 
 from tests.harness.dns.nameserver import Nameserver
 from tests.harness.kubernetes.double import KubeDouble

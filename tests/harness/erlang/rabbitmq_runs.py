@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
 
 from tests.harness.erlang.beam import COOKIE
 from tests.harness.erlang.clusters import with_warnings

@@ -17,19 +17,13 @@ from types import MappingProxyType
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Report
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    PRUNE,
-    Action,
-    Node,
-    Observation,
-    Stage,
-    Unreachable,
-    View,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Done, Failed, Outcome, Unknown
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Unknown
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.pairwise import Pairwise
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
 
 
 class Cluster:

@@ -16,14 +16,14 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import InfoResult, MembershipResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.folder import folder_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import Memory
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.moment import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.outside import Outside
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.result import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.round import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import InfoResult, MembershipResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import folder_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import Memory
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.outside import Outside
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 

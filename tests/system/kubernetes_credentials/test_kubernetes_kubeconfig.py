@@ -20,7 +20,7 @@ from typing import Any
 import pytest
 import yaml
 from aiohttp import web
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import MissingLibraryError
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.kubernetes.asking import (

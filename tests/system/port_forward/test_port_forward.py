@@ -25,7 +25,7 @@ from aiohttp import web
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import ApiServer
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import PortForward
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 from tests.harness.clock import within
 from tests.harness.docs.code_blocks import guide

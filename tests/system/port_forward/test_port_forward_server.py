@@ -17,7 +17,10 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError, UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    MissingLibraryError,
+    UnreachableError,
+)
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.clock import within

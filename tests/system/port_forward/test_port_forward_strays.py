@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 from tests.harness.clock import within
 from tests.harness.kubernetes.double import KubeDouble

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.moment import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.outside import Outside
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.remembered import decoded, encoded
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.outside import Outside
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import decoded, encoded
 
 from .interface import RELEASED, interface_of
 

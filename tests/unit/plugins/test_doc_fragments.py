@@ -12,7 +12,7 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.doc_fragments import discovery, membership
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Options
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Options
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 TAKEN: Mapping[str, Mapping[str, Options]] = {

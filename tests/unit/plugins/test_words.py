@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE, FAILED, PARTIAL
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import REASONS
 
@@ -46,8 +46,8 @@ def reasons() -> set[str]:
     """The reasons in the source of the planner and of the rules."""
     found = set()
     for room in ("_planner", "_rules"):
-        for file in sorted((ROOT / "plugins" / "module_utils" / room).glob("[!_]*.py")):
-            module = importlib.import_module(f"{CORE}.{room}.{file.stem}")
+        for file in sorted((ROOT / "plugins" / "module_utils" / room).rglob("[!_]*.py")):
+            module = importlib.import_module(".".join((CORE, *file.with_suffix("").parts[file.parts.index(room) :])))
             for node in _reason_nodes(ast.parse(file.read_text())):
                 value = node.value if isinstance(node, ast.Constant) else getattr(module, ast.unparse(node), None)
                 found |= {value} if isinstance(value, str) else set()

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import WORDS
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import WORDS
 
 ROOT = Path(__file__).parents[3]
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir())

@@ -13,8 +13,8 @@ import asyncio
 from typing import Awaitable, Callable, Iterable, TypeVar
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 T = TypeVar("T")
 

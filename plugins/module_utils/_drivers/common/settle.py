@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from typing import Awaitable, Callable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 
 SETTLE = 15.0
 """Seconds in which a mesh completes itself or does not; 20 Erlang nodes took up to 3.7, 50 up to 2.9."""

@@ -10,7 +10,7 @@ from typing import Any, Mapping, NoReturn, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_options import TLS_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 _MAX_BYTES = 4 * 1024 * 1024
 _PRIVATE_KEY = "PRIVATE KEY-----"

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, Spec
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, Spec
 
 TLS_SPEC: Spec = {
     "ca_cert": {"type": "path"},

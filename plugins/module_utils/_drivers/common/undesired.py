@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Unreachable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Unreachable
 
 _ALWAYS_ASKED = 64
 NOT_ASKED = Unreachable("it was not asked: there are too many nodes that discovery does not list", phase="none")

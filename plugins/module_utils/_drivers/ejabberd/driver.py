@@ -17,10 +17,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.join import Joiner
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.leave import Leaver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import EjabberdQuestion
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Node, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.joins_alone import JoinsAlone
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
 
 
 class EjabberdDriver(BeamDriver):

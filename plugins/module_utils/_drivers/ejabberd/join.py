@@ -17,8 +17,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     BadRpc,
     CallTimeout,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, Node, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 _JOIN = 120.0
 """Seconds for a node to copy the whole database; an empty one took 1.2."""

@@ -6,6 +6,6 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import DriverOptions
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions
 
 OPTIONS = DriverOptions(BEAM, erlang_names=True, policy=("accept_loss",), check_source=check_source)

@@ -28,8 +28,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 
 _NOT_RUNNING = "not_running"
 _TABLE = variable("Table")

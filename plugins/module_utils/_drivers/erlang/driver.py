@@ -16,12 +16,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.c
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import own_mfa
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.prune import ErlangPruner
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Node, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import CALLS, Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 
 
 class ErlangDriver(BeamDriver):

@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fenced import FencedOpener
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mesh import Mesh
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import Mfa
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 
 
 class ErlangMembers(BeamMembers):

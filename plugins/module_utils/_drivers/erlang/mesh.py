@@ -18,9 +18,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.v
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import View
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 
 _PATIENCE = 2.0
 """Seconds for a member's ``global`` to answer; the member is then read without it, and not taken for silent. And the

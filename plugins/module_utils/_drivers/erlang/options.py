@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import CALLS, FENCE, DriverOptions, Option
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, FENCE, DriverOptions, Option
 
 OPTIONS = DriverOptions(
     {**BEAM, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},

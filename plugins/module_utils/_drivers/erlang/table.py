@@ -28,7 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.names import names_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import MNESIA, RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MNESIA, RABBITMQ, TableReport
 
 _UNDEFINED = atom("undefined")
 _SHARED = "mnesia"

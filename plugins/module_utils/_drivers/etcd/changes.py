@@ -20,9 +20,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gat
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.members import EtcdMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table import in_words, start_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Done, Failed, Outcome, Pending, Unknown
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
+    Done,
+    Failed,
+    Outcome,
+    Pending,
+    Unknown,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 _PATIENCE = 8.0
 """Seconds in which etcd may call its cluster unhealthy: members have to be connected for 5 s before a change."""

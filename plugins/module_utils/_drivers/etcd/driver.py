@@ -23,13 +23,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.cha
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import ANSWER, CONNECTION, Refused
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.members import EtcdMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Action, Node, Observation, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Failed, Outcome, Pending
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Outcome, Pending
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.table import Table
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
 
 _POLL = 0.5
 _LATE = 600.0

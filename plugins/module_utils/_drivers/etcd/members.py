@@ -35,17 +35,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.tab
     peer_url_of,
     table_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import addresses_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    TERMINATING,
-    Node,
-    Observation,
-    Unreachable,
-    View,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import DEAD, UNSTARTED, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, UNSTARTED, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import TERMINATING, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 
 _POLL = 0.25
 _COMMIT = 1.5

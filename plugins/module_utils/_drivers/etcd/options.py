@@ -9,8 +9,8 @@ import re
 from typing import Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_options import TLS
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     DriverOptions,
     Option,
     count,

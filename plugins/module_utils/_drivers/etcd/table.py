@@ -18,8 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.ans
     Status,
     host_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import canonical
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     ETCD,
     RUNS,
@@ -28,6 +27,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._tables import (
     Entry,
     MemberTable,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
 
 _TRIED = ("3.4.", "3.5.")
 

@@ -12,7 +12,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.a
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import POLL, ExecMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.templates import Template
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 _LISTED = 5.0
 """Seconds until an observer has to list the node that it connected."""

@@ -21,11 +21,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.tem
     OBSERVER_AND_NODE,
     template_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Node, Observation, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 
 
 class ExecDriver(Driver):

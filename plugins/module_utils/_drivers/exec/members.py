@@ -22,15 +22,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.tem
     Template,
     template_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    Action,
-    Node,
-    Observation,
-    Unreachable,
-    View,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 COMMAND, OUTPUT = "command", "output"
 """The phases in which a reading can fail, before the names in it are looked at."""

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Mapping
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import ListedNames
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Unreachable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Unreachable
 
 
 def speak_of_others(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> bool:

@@ -13,7 +13,7 @@ import subprocess
 from typing import Optional, Sequence, cast
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import in_one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 
 MOST_OUTPUT = 4 << 20
 """Bytes; about 15,000 members as Serf prints them in JSON."""

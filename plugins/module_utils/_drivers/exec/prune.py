@@ -12,7 +12,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.a
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until, until_it_lasts
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import POLL, ExecMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.templates import Template
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, Node, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 _SPREAD = 3.0
 """Seconds for a removal to spread by itself before the command runs for the other observers as well."""

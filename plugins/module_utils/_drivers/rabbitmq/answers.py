@@ -9,9 +9,9 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Mapping, NamedTuple, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.names import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import View
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 
 MNESIA, KHEPRI = "mnesia", "khepri"
 _STOPPED, _UNKNOWN, _JOINED = "stopped", "unknown", "joined"

@@ -37,9 +37,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table import Views, emptied
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Action, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Done, Failed, Outcome, Pending, Unknown
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
+    Done,
+    Failed,
+    Outcome,
+    Pending,
+    Unknown,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 
 _Problem = Union[Failed, Unknown]
 _CHANGE = 300.0

@@ -20,10 +20,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.s
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.look import Look
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import RabbitQuestion
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node, Observation, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.holds_data import HoldsData
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import HoldsData
 
 _POLL = 0.5
 

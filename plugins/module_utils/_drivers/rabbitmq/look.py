@@ -36,10 +36,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import DEFINITIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import HANDSHAKE, PORT, BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import PortForwardError, UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, addresses_of, dial
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node, Observation, Unreachable
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError, UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 
 _WITNESSES = 2
 _HOST = 2.0

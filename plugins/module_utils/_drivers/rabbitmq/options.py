@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import DriverOptions, Option
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Option
 
 OPTIONS = DriverOptions(
     {**BEAM, "grow": Option("bool", default=False)},

@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.answers import Shared, text_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, charlist
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 
 GONE = "gone"
 # erl_epmd:port_please says the same of an epmd that has no such node and of one that does not answer (OTP 25 to 29).

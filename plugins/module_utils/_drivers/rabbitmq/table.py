@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     RabbitView,
     Shared,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     RABBITMQ,
     RUNS,

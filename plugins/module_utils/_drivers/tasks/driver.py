@@ -17,7 +17,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base imp
     Report,
     report_problems,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Action, Node, Observation, Stage
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 LOOKS = 5

@@ -5,6 +5,6 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import DriverOptions
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions
 
 OPTIONS = DriverOptions()

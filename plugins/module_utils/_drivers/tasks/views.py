@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from typing import Any, List, Mapping, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node, Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 
 
 def observation_of(views: Any, unreachable: Any, down: Any, desired: Sequence[Node]) -> Observation:

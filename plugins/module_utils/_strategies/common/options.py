@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, port, seconds
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, port, seconds
 
 _ADDRESSES = ("A", "AAAA")
 

@@ -18,9 +18,9 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Mapping, NamedTuple, Optional, Sequence, Union
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import MissingLibraryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Answered, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import MissingLibraryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
     resolver_exchange as _resolver_exchange,
 )

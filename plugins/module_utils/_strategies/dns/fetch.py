@@ -8,8 +8,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import (
     Ip,
     Prefix,
     ip_of,
@@ -20,6 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._names import (
     text_of,
     why_no_host,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import resolver as _resolver
 
 Prefixes = Callable[[], Sequence[Prefix]]

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import ADDRESSES, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import name_of, same_text, usable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of, same_text, usable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import resolver as _resolver
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_records import Srv
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import (

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, StrategyOptions, basename
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.options import RESOLVER
 
 OPTIONS = StrategyOptions(

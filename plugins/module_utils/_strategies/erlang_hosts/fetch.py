@@ -9,8 +9,8 @@ import asyncio
 from typing import Any, Mapping, Sequence, Tuple, Union
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.hosts_file import hosts_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.local_epmd.fetch import nodes_of
 

@@ -11,8 +11,8 @@ import shutil
 import stat
 from typing import Iterator, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.saved_text import text_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.parse import NAME, parse
 
 _MAX_BYTES = 1024 * 1024

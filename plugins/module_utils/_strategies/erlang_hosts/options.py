@@ -5,6 +5,11 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, StrategyOptions, port, seconds
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    port,
+    seconds,
+)
 
 OPTIONS = StrategyOptions({"hosts_file": Option("path"), "epmd_port": port(4369), "timeout": seconds(5.0)})

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_node_name, same_text
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name, same_text
 
 NAME = ".hosts.erlang"
 

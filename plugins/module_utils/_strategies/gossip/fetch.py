@@ -13,8 +13,8 @@ import socket
 import time
 from typing import Any, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.collector import HeartbeatCollector
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import (
     channel_of,

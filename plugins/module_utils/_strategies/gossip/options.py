@@ -5,8 +5,13 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, StrategyOptions, port, seconds
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    port,
+    seconds,
+)
 
 
 def _check_ttl(option: str, value: int) -> None:

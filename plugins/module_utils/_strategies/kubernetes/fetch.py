@@ -9,7 +9,6 @@ import re
 from dataclasses import replace
 from typing import Any, Callable, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, connect
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import (
     ApiError,
@@ -17,7 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listi
     list_all,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import is_label
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import (
     PageContent,
     merge,

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     Option,
     StrategyOptions,
     basename,

@@ -12,15 +12,15 @@ import contextlib
 from functools import partial
 from typing import Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import ClusterError, DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import (
     ApiError,
     ListRequest,
     list_all,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import canonical
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
     GONE_PHASES,
     MALFORMED,

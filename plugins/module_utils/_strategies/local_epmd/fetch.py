@@ -10,13 +10,13 @@ import socket
 from typing import Any, Iterable, Mapping
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     DiscoveryError,
     OptionError,
     UnreachableError,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_node_name
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 
 _ADDRESS = "127.0.0.1"
 

@@ -5,7 +5,12 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, StrategyOptions, port, seconds
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    port,
+    seconds,
+)
 
 OPTIONS = StrategyOptions(
     {"node_host": Option(), "epmd_port": port(4369), "timeout": seconds(5.0)},

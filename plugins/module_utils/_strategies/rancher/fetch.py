@@ -13,9 +13,9 @@ import socket
 from typing import Any, Mapping, Optional
 from urllib.parse import urlsplit
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import within
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher.parse import parse
 
 _PATH = "/latest/self/service"

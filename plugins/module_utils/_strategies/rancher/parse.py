@@ -10,20 +10,20 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import (
+    ip_of,
+    name_of,
+    text_of,
+    why_no_host,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     NODE_STATES,
     NOT_READY,
     READY,
     TERMINATING,
     Discovery,
     Node,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import (
-    ip_of,
-    name_of,
-    text_of,
-    why_no_host,
 )
 
 _STOPPED = "stopped"

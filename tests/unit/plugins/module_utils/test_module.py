@@ -13,13 +13,13 @@ from typing import Any
 
 import pytest
 from ansible.module_utils.testing import patch_module_args
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     MissingLibraryError,
     OptionError,
     RoundError,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
 
 SECRET = "a-secret-nobody-may-see"
 SPEC = {"topology": {"type": "str", "default": "default"}, "secret": {"type": "str", "no_log": True}}

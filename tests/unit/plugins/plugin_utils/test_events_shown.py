@@ -10,7 +10,7 @@ import os
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events_shown import EventTailer, shown
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.events_shown import EventTailer, shown
 
 from tests.harness.waiting import wait_until
 

@@ -14,11 +14,11 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.plugin_utils import _in_process
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import in_process as _in_process
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import (
     InProcess,
     is_this_python,
     request_of,

@@ -11,8 +11,8 @@ import signal
 from collections.abc import Iterator
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils import _interruption
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._interruption import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import interruption as _interruption
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import (
     is_over,
     let_runs_end_first,
     run_under_way,

@@ -8,8 +8,11 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory_file import check_keys, check_top_level
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import (
+    check_keys,
+    check_top_level,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError
 
 STATIC = {"strategy": "static", "config": {"nodes": []}}
 TASKS = dict.fromkeys(("list_nodes_tasks", "connect_tasks", "disconnect_tasks"), "x.yml")

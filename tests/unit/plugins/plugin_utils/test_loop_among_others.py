@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import FailedWithResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.pace import Retries
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Retries
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils import _loop_among_others
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._in_process import request_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._loop_among_others import result_of_loop
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_among_others as _loop_among_others
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import request_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_among_others import result_of_loop
 
 
 class _Clock:

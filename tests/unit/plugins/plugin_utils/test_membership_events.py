@@ -7,8 +7,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._membership_events import LISTS_NOBODY, MembershipDiff
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.membership_changes import (
+    LISTS_NOBODY,
+    MembershipDiff,
+)
 
 HOSTS = {"hosts": "chat"}
 

@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._run import pace
-from ansible_collections.selfheal.cluster.plugins.plugin_utils import _never_ending_watch
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._never_ending_watch import NeverEndingWatch
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import pace
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events import restarting_watch as _never_ending_watch
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import NeverEndingWatch
 
 SOURCE = source_of({"topology": "chat", "strategy": "static", "config": {"nodes": []}})
 _SOON = 30

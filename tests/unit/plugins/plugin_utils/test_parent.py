@@ -12,7 +12,7 @@ from multiprocessing import get_context
 from multiprocessing.connection import Connection
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils import _parent
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import parent as _parent
 
 from tests.harness.waiting import wait_until
 

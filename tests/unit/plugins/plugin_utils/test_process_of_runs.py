@@ -9,7 +9,7 @@ import os
 import signal
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._process_of_runs import HandOver, ProcessOfRuns
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.process_of_runs import HandOver, ProcessOfRuns
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")  # the test's own process is
 

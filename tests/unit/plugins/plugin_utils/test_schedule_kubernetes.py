@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._options import PluginError
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule_kubernetes import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import (
     check_roles,
     checksum_of,
     cron_of,

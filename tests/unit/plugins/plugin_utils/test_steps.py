@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleFilterError
 from ansible_collections.selfheal.cluster.plugins.filter.membership_step import membership_step
-from ansible_collections.selfheal.cluster.plugins.plugin_utils import _steps
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import task_file_steps as _steps
 
 Views = dict[str, set[str]]
 

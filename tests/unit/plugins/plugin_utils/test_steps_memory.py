@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.memory.turn import Turn
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import Turn
 
 from .test_steps import Cluster, events
 

@@ -17,11 +17,11 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
-from ansible_collections.selfheal.cluster.plugins.module_utils._returned import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._run import interruption
-from ansible_collections.selfheal.cluster.plugins.plugin_utils import _together
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._outcome_of_host import Outcome, outcomes
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import signals as interruption
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import together as _together
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.outcomes import Outcome, outcomes
 
 from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until

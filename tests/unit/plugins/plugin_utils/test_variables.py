@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._variables import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import (
     TOPOLOGY,
     WORDS,
     check_variables,

@@ -8,8 +8,8 @@ from __future__ import annotations
 import os
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.saved_text import text_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 _MAX_BYTES = 4096
 

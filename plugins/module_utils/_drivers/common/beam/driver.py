@@ -10,7 +10,8 @@ from typing import Callable, Sequence
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.settle import settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node, Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 
 _POLL = 0.1
 

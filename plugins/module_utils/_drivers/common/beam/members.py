@@ -22,8 +22,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     BadRpc,
     ConnectionLost,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node, Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 
 _SLOW_START = 0.25
 """Seconds after which an opening no longer counts towards ``parallel``: a host that drops packets must not hold a

@@ -15,8 +15,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls im
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import CookieRejected
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import may_be_misread, spellings_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 
 _QUOTE_IT = (
     "driver_config.cookie looks like a number or a boolean, and the node has another cookie: quote it, since YAML "

@@ -8,9 +8,9 @@ from __future__ import annotations
 from typing import Any, Mapping
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_options import TLS
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._names import check_node_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     Option,
     StrategyOptions,
     count,

@@ -10,7 +10,7 @@ from typing import Any, Mapping, Sequence
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Phase
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import PORT_FORWARD
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import PortForwardError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
 
 _REACHED = "erlang.rst#what-has-to-be-reachable"
 _FORWARD = Phase(PortForwardError.phase, "see why the API server forwards no port to its pod", _REACHED)

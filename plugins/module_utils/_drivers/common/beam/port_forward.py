@@ -12,12 +12,6 @@ from typing import Any, Optional, Sequence
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.transport import Transport
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import EpmdUnreachable, NodeUnreachable
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
-    DiscoveryError,
-    OptionError,
-    PortForwardError,
-    UnreachableError,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import (
@@ -32,8 +26,14 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods 
     trace_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import PortForward
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Source
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    DiscoveryError,
+    OptionError,
+    PortForwardError,
+    UnreachableError,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
 
 _LOCALHOST = "127.0.0.1"
 """The address of a port-forward's far end, inside the pod's network."""

@@ -10,8 +10,8 @@ from typing import Any, Sequence
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult, RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 
 
 class ViewQuestion:

@@ -10,8 +10,8 @@ from typing import Any, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import ADDRESSES, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Node
 
 _LOOK_UP = 1.0
 """Time limit of the batched epmd look-up, after which each node is asked alone."""

@@ -9,7 +9,7 @@ from typing import NamedTuple, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until_it_lasts
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 _OUT = 5.0
 """Seconds until no member may list the node any more."""

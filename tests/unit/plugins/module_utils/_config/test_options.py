@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
     topology_spec_for,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import Option, Options, StrategyOptions
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, Options, StrategyOptions
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 ROOMS = [

@@ -11,8 +11,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema im
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, time_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._options import DURATION
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DURATION
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 DURATIONS = {

@@ -19,8 +19,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.a
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import EtcdDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import PRUNE, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Done, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 
 from tests.harness.simulation import virtual_time
 

@@ -16,9 +16,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import ConnectionLost
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Action, Node, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Done, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 from tests.harness.simulation import virtual_time
 

@@ -15,8 +15,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import view_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 
 ME, OTHER, DEAD = Atom("x@1"), Atom("x@2"), Atom("x@3")
 STARTED = (Atom("started"), Atom("started"))

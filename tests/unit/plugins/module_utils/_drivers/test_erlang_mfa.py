@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import own_mfa
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 
 @pytest.mark.parametrize("value", [["net_kernel"], ["m", "f", "args"], ["m", "", []], [1, "f", []], ["m", "f", [], []]])

@@ -11,8 +11,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.t
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import Question
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import MNESIA, RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MNESIA, RABBITMQ, TableReport
 
 STATIC = {
     "topology": "queue",

@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.tab
     start_of,
     table_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import DEAD, SILENT, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, SILENT, MemberTable
 
 HERE, ELSEWHERE = 77, 99
 

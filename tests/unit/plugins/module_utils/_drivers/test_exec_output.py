@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.out
     in_one_line,
     reader_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     MissingLibraryError,
     OptionError,
     UnreachableError,

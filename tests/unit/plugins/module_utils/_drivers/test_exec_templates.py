@@ -11,7 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.tem
     OBSERVER_AND_NODE,
     template_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError, UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
 from hypothesis import given
 from hypothesis import strategies as st
 

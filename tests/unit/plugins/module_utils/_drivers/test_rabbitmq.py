@@ -35,21 +35,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     without_links,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    PRUNE,
-    READY,
-    TERMINATING,
-    Action,
-    Discovery,
-    Node,
-    Observation,
-    Policy,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._outcomes import Failed
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import READY, TERMINATING, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.holds_data import HoldsData
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import HoldsData
 
 A, B, C, D = (f"rabbit@{letter}" for letter in "abcd")
 STATE: tuple[Any, ...] = ([*b"3.10.8"], "mnesia", [Atom(A), Atom(B)], [Atom(A)], [], [], Atom("false"))

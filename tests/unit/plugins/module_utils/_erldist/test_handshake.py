@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     WrongNode,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.handshake import Handshake
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from hypothesis import given, settings
 from hypothesis import strategies as st
 

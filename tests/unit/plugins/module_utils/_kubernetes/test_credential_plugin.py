@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import credential_plugin
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import credentials_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import load_kubeconfig
@@ -21,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
     MalformedError,
     source_of,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 SECRET = "never-to-be-seen-1"
 VERSION = "client.authentication.k8s.io/v1"

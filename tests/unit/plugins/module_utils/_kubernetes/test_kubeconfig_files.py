@@ -12,13 +12,13 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import target_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
     Chosen,
     choose,
     source_of,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 
 def write(path: Path, content: Any) -> Path:

@@ -6,12 +6,12 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import (
     RESOURCES,
     page_of,
     version_of,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 
 def test_a_page() -> None:

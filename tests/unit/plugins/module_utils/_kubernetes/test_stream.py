@@ -9,7 +9,6 @@ import json
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.answers import requested_delay
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ApiError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
@@ -19,6 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.strea
     WatchEvent,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import Troubles
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from hypothesis import given
 from hypothesis import strategies as st
 

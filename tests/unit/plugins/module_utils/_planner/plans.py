@@ -7,18 +7,13 @@ from __future__ import annotations
 
 import dataclasses
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    Discovery,
-    Node,
-    Observation,
-    Policy,
-    Unreachable,
-    View,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 
 EXCLUSIVE = Exclusive(reversible=True, leaves_itself=True)
 TRANSITIVE = Transitive(reversible=True)

@@ -18,23 +18,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    NODE_STATES,
-    READY,
-    Absence,
-    Discovery,
-    Node,
-    Observation,
-    Policy,
-    Unreachable,
-    View,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NODE_STATES, READY, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 
 FILE = Path(__file__).with_name("recorded_plans.json.gz")
 COUNT = 500

@@ -9,7 +9,9 @@ import dataclasses
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Answered, Discovery, Observation, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import Absences
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
     Caches,

@@ -7,13 +7,8 @@ import dataclasses
 from collections import Counter
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    Discovery,
-    Node,
-    Observation,
-    Unreachable,
-    View,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
 from tests.harness.effort import assert_cheap

@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.transitive import Transitive
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.picture import picture
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 
 from .plans import AT_ONCE, IRREVERSIBLE, discovered, name, names
 

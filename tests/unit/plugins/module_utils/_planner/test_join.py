@@ -8,13 +8,8 @@ from __future__ import annotations
 import dataclasses
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    DISAGREE,
-    Discovery,
-    Node,
-    Observation,
-    View,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import DISAGREE, Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
 from .plans import AT_ONCE, JOINS_ALONE, discovered, mesh, name, names, seen_down, without

@@ -7,22 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    CONNECT,
-    PRUNE,
-    Absence,
-    Action,
-    Discovery,
-    Node,
-    Observation,
-    Plan,
-    Policy,
-    Unreachable,
-    View,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.table import Table
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     ETCD,
     RUNS,
@@ -32,6 +17,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._tables import (
     MemberTable,
     quorum_of,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 

@@ -10,8 +10,9 @@ import random
 from itertools import permutations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._graph import islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE, Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import undesired_members
 from hypothesis import Phase, given, settings

@@ -8,15 +8,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    Observation,
-    Unreachable,
-    View,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MNESIA, RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.picture import picture
-from ansible_collections.selfheal.cluster.plugins.module_utils._run.round import _is_settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import MNESIA, RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import _is_settled
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
 
 from .plans import (
     AT_ONCE,

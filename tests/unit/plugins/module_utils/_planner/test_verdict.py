@@ -8,7 +8,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     FAILED,
     NOT_READY,
     PARTIAL,
@@ -16,12 +17,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
     TERMINATING,
     Discovery,
     Node,
-    Observation,
-    Unreachable,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS, verdicts
-from ansible_collections.selfheal.cluster.plugins.module_utils._tables import RABBITMQ, TableReport
 from hypothesis import given
 
 from .plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, PAIRWISE, discovered, mesh, name, seen_down, without

@@ -14,23 +14,16 @@ import dataclasses
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import (
-    NODE_STATES,
-    Absence,
-    Discovery,
-    Node,
-    Observation,
-    Plan,
-    Policy,
-    Unreachable,
-    View,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NODE_STATES, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 from hypothesis import strategies as st
 
 from .plans import EXCLUSIVE, IRREVERSIBLE, JOINS_ALONE, PAIRWISE, TRANSITIVE

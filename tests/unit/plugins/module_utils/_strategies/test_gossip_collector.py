@@ -6,8 +6,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sized
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE, PARTIAL, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, PARTIAL, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.collector import (
     MAX_NAMES,
     MAX_NAMES_OF_ONE,

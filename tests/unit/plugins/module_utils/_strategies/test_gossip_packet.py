@@ -13,7 +13,7 @@ from collections.abc import Callable
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.encoder import encode
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import (
     ANOTHER_SECRET,
     ENCRYPTED,

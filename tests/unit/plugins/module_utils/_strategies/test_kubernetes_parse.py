@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
     Naming,

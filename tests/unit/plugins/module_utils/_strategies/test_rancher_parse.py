@@ -9,8 +9,14 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import COMPLETE, FAILED, PARTIAL, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
+    COMPLETE,
+    FAILED,
+    PARTIAL,
+    Discovery,
+    Node,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher.parse import parse
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 from hypothesis import given

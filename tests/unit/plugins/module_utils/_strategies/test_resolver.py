@@ -14,8 +14,8 @@ import dns.name
 import dns.rcode
 import dns.rrset
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import resolver
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
     Alias,

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._errors import DiscoveryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
     resolver_config,
 )

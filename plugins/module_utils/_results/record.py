@@ -1,0 +1,395 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The record of what a run saw and did, and the only place that turns it into the result of a module."""
+
+from __future__ import annotations
+
+import time
+from collections import deque
+from contextlib import contextmanager
+from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Pending
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, PRUNE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import (
+    Change,
+    Diff,
+    InfoResult,
+    Link,
+    MembershipResult,
+    MemorySeen,
+    PlannedAction,
+    RunEvent,
+    Seen,
+    Step,
+    TableSeen,
+    VerdictEvent,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import NOT_WHOLE, verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Events
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.foreseen import foreseen
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.steps import (
+    MOST_KEPT,
+    steps_planned,
+    steps_taken,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.texts import refusals, unfinished
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.waiting import Tell, told
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+
+SUMMARY_ABOVE = 50
+"""Above this number of views, only those that differ from the whole cluster are returned, unless ``full`` is set."""
+
+COME_AND_GO = ("not_yet", "samples")
+"""Reasons of refusals that come and go with the answers of a source."""
+
+_NOT_ASKED = Discovery.failed(["the source was not asked"])
+
+
+class Earlier(NamedTuple):
+    """What an earlier run left: its last islands and its last verdict, each None if it is not known."""
+
+    islands: Optional[Sequence[Sequence[str]]] = None
+    verdict: Optional[str] = None
+
+
+_NOTHING = Earlier()
+
+
+class RunRecord:
+    """The round fills it; it is read once at the end, even if the run ends early.
+
+    :param earlier: what this run is compared with. Without it that is its own first observation.
+    :param tell: takes an event where the run waits for long.
+    """
+
+    def __init__(
+        self,
+        topology: str,
+        full: bool,
+        check_mode: bool = False,
+        earlier: Earlier = _NOTHING,
+        tell: Optional[Tell] = None,
+    ) -> None:
+        self.rounds = 0
+        self._tell = tell
+        self._check_mode = check_mode
+        self._topology = topology
+        self._full = full
+        self._discovery: Optional[Discovery] = None
+        self._observation = Observation({})
+        self._plan: Optional[Plan] = None
+        self._rules: Optional[Rules] = None
+        self._before: Optional[list[str]] = None
+        self._predicted: Optional[Plan] = None
+        self._under_way = False
+        self._busy = ""
+        self._remembered: MemorySeen = {"folder": None, "missing": {}, "paused": None, "changed": None}
+        self._changes: Sequence[Change] = ()
+        self._changing: Optional[str] = None
+        self._connected: list[Action] = []
+        self._pruned: list[Action] = []
+        self._steps: deque[Step] = deque(maxlen=MOST_KEPT)
+        self._events = Events(earlier.islands)
+        self._verdict_before = earlier.verdict
+        self._warnings: list[str] = []
+        self._timings: dict[str, float] = {}
+        self._start = time.monotonic()
+
+    @contextmanager
+    def timed(self, phase: str) -> Iterator[None]:
+        start = time.monotonic()
+        try:
+            with told(phase, self._tell):
+                yield
+        finally:
+            self._timings[phase] = self._timings.get(phase, 0.0) + time.monotonic() - start
+
+    def saw(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
+        self._discovery, self._observation, self._plan, self._rules = discovery, observation, plan, rules
+        self._events.saw(discovery.names, observation, plan)
+        if self._before is None:
+            self._before = self._picture(observation)
+        if self._verdict_before is None:
+            self._verdict_before = self._verdict
+
+    def discovery_failed(self, discovery: Discovery) -> None:
+        self._discovery = discovery
+
+    def warn(self, text: str) -> None:
+        if text not in self._warnings:
+            self._warnings.append(text)
+
+    def came_back(self, names: Mapping[str, str]) -> None:
+        """Record the undesired members that had left already.
+
+        :param names: each with the time at which it left.
+        """
+        self._events.returned = {
+            name: f"it left at {when} and came back: something connects it again, its own software say (policy.fence "
+            "keeps out a node that is pruned)"
+            for name, when in names.items()
+        }
+        for name, why in self._events.returned.items():
+            self.warn(f"{name}: {why}")
+
+    def busy(self, holder: str) -> None:
+        """Record that the run ends without a change, since another one changes the cluster."""
+        self._busy = f"busy: {holder}, is changing this cluster, so nothing was changed; the next run goes on"
+
+    def remembers(self, seen: MemorySeen) -> None:
+        self._remembered = seen
+
+    def knows_of_others(self, changes: Sequence[Change], changing: Optional[str]) -> None:
+        """
+        :param changes: those of all runs.
+        :param changing: which run changes the cluster now, if any.
+        """
+        self._changes, self._changing = changes, changing
+
+    def predicts(self, plan: Plan) -> None:
+        self._predicted = foreseen(plan, self._observation)
+
+    def begins_round(self, number: int) -> None:
+        """What was under way in the round before is planned again, from what is."""
+        self.rounds = number
+        self._under_way = False
+
+    def did(self, outcomes: Mapping[Action, Outcome]) -> None:
+        """Record what became of the actions of a stage, those that were not begun left out."""
+        self._events.did(outcomes)
+        self._steps.extend(steps_taken(self._steps[-1]["stage"] + 1 if self._steps else 1, outcomes))
+        for action, outcome in outcomes.items():
+            if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change):
+                self._did(action)
+            if not isinstance(outcome, Done):
+                self.warn(unfinished(action, outcome))
+        self._under_way |= any(not isinstance(outcome, (Done, Failed)) for outcome in outcomes.values())
+
+    def _did(self, action: Action) -> None:
+        if action.kind != PRUNE:
+            self._connected.append(action)
+            return
+        self._pruned.append(action)
+        if self._rules and self._rules.comes_back:
+            self.warn(f"{action.node} was pruned: {action.detail}")
+
+    @property
+    def has_asked(self) -> bool:
+        """Whether there was a discovery, successful or not."""
+        return self._discovery is not None
+
+    @property
+    def seen(self) -> tuple[Optional[Discovery], Observation]:
+        """The last discovery and the last observation."""
+        return self._discovery, self._observation
+
+    @property
+    def left(self) -> Earlier:
+        """For the next run. What this one did not see is as before."""
+        return Earlier(self._events.islands, self._settled_verdict or self._verdict_before)
+
+    @property
+    def outstanding(self) -> frozenset[str]:
+        """The nodes that the last plan would connect or prune, or refuses to."""
+        actions = self._plan.actions if self._plan else ()
+        return frozenset(action.node for action in actions if action.kind != KEEP)
+
+    @property
+    def could_connect(self) -> bool:
+        """Whether a connect is outstanding that may still work."""
+        return bool(self._plan and self._plan.connects)
+
+    @property
+    def changed(self) -> bool:
+        return bool(self._connected or self._pruned)
+
+    @property
+    def changed_clause(self) -> str:
+        """A clause for the message of a run that ends early."""
+        return "so nothing more was changed" if self.changed else "so nothing was changed"
+
+    @property
+    def planned(self) -> Optional[Plan]:
+        """What of the last plan can come true; None if there is none."""
+        return foreseen(self._plan, self._observation) if self._plan else None
+
+    def unreachable(self, state: str) -> bool:
+        """Whether a desired node in this state gave no answer."""
+        nodes = self._discovery.nodes if self._discovery else ()
+        return any(node.name in self._observation.unreachable for node in nodes if node.state == state)
+
+    def unreachable_text(self) -> str:
+        return "; ".join(f"{few(names)}: {reason}" for names, reason in causes(self._unreachable()))
+
+    def _unreachable(self) -> dict[str, str]:
+        return {name: why.reason for name, why in sorted(self._observation.unreachable.items())}
+
+    def inspected(self) -> InfoResult:
+        """The result of ``membership_info``: the current state, and the plan that would heal it."""
+        plan = self._plan or Plan()
+        actions: list[PlannedAction] = [
+            {"action": action.kind, "node": action.node, "observer": action.observer, "reason": action.reason}
+            for action in (self.planned or Plan()).actions
+        ]
+        return {
+            "changed": False,
+            **self._seen(plan),
+            "plan": actions,
+            "changes": self._changes,
+            "changing": self._changing,
+        }
+
+    def done(self) -> MembershipResult:
+        """The result of ``membership``, in check mode a prediction; also for a run that ended early."""
+        plan = self._plan or Plan()
+        actions = self._predicted or Plan((*self._connected, *self._pruned))
+        return {
+            "changed": bool(actions.connects or actions.prunes),
+            **self._seen(plan),
+            "connected": [_link(action) for action in actions.connects],
+            "pruned": [_link(action) for action in actions.prunes],
+            "steps": steps_planned(self._predicted) if self._predicted else list(self._steps),
+            "events": [] if self._check_mode else [*self.events, *self._changes_of_verdict()],
+            "busy": self._busy or None,
+            "rounds": self.rounds,
+            "diff": self._diff(),
+        }
+
+    @property
+    def warnings(self) -> list[str]:
+        """What users are warned of beside either result."""
+        plan = self._plan or Plan()
+        discovery = self._discovery or _NOT_ASKED
+        texts = list(self._warnings)
+        if discovery.status not in (COMPLETE, FAILED):
+            texts.append(f"the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
+        texts += plan.doubts
+        texts += discovery.notes
+        texts += [table.note for table in [self._observation.member_table] if table and table.note]
+        texts += refusals(plan)
+        texts += [f"{few(names)} gave no answer: {reason}" for names, reason in causes(self._unreachable())]
+        return [f"topology {self._topology!r}: {text}" for text in texts]
+
+    @property
+    def events(self) -> Sequence[RunEvent]:
+        """The net changes so far."""
+        return self._events.all()
+
+    @property
+    def members(self) -> Sequence[str]:
+        """All nodes that answered last, or were listed."""
+        return sorted(self._observation.members)
+
+    @property
+    def verdicts(self) -> Sequence[str]:
+        """All verdicts that hold, the one that counts first; none if the run ended before its source answered."""
+        return verdicts(self._discovery, self._observation, self._plan, self._under_way)
+
+    @property
+    def _verdict(self) -> Optional[str]:
+        return next(iter(self.verdicts), None)
+
+    @property
+    def _settled_verdict(self) -> Optional[str]:
+        """The verdict, None where it comes and goes with the answers of the source, and would be told each time."""
+        outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
+        comes_and_goes = outstanding and all(action.reason in COME_AND_GO for action in outstanding)
+        return None if comes_and_goes and self._verdict == NOT_WHOLE else self._verdict
+
+    def _changes_of_verdict(self) -> Iterator[RunEvent]:
+        before, after = self._verdict_before, self._settled_verdict
+        if before and after and before != after:
+            changed: VerdictEvent = {
+                "event": "verdict_changed",
+                "node": None,
+                "reason": f"{after}, it was {before}",
+                "observer": None,
+                "before": before,
+                "after": after,
+            }
+            yield changed
+
+    def _seen(self, plan: Plan) -> Seen:
+        discovery = self._discovery or _NOT_ASKED
+        return {
+            "time": utc_now(),
+            "verdict": self._verdict,
+            "verdict_reasons": list(self.verdicts),
+            "converged": self._plan is not None and plan.converged and not self._under_way,
+            "status": discovery.status,
+            "reasons": [*discovery.reasons, *plan.doubts, *filter(None, [self._busy])],
+            "desired": sorted(discovery.names),
+            "members": list(self.members),
+            "views": self._views(),
+            "islands": [list(island) for island in plan.islands],
+            "refused": [
+                {"node": action.node, "action": action.refused, "reason": action.reason} for action in plan.refusals
+            ],
+            "unreachable_nodes": self._unreachable(),
+            "timings": {
+                **{phase: round(seconds, 3) for phase, seconds in self._timings.items()},
+                "total": round(time.monotonic() - self._start, 3),
+            },
+            "picture": self._picture(self._observation),
+            "table": _table(self._observation.member_table),
+            "memory": self._remembered,
+        }
+
+    def _views(self) -> dict[str, list[str]]:
+        views = self._observation.views
+        chosen = sorted(views)
+        if len(views) > SUMMARY_ABOVE and not self._full:
+            everyone = self._observation.members
+            chosen = [name for name in chosen if views[name].peers != everyone - {name}]
+        return {name: sorted(views[name].peers) for name in chosen}
+
+    def _picture(self, observation: Observation) -> list[str]:
+        desired = self._discovery.names if self._discovery else frozenset()
+        return picture(self._topology, desired, observation)
+
+    def _diff(self) -> Diff:
+        after = self._observation
+        if self._predicted and self._rules:
+            after = self._rules.predict(self._predicted, after)
+        return {
+            "before_header": self._topology,
+            "after_header": self._topology,
+            "before": _text(self._before or []),
+            "after": _text(self._picture(after)),
+        }
+
+
+def _table(table: Optional[MemberTable]) -> Optional[TableSeen]:
+    if not table:
+        return None
+    return {
+        "leader": table.leader,
+        "quorum": table.quorum,
+        "tolerance": table.tolerance,
+        "members": [
+            {
+                "name": entry.name,
+                "id": entry.id,
+                "state": entry.state,
+                "voter": entry.voter,
+                "start": dict(entry.start),
+            }
+            for entry in table.entries
+        ],
+    }
+
+
+def _link(action: Action) -> Link:
+    return {"observer": action.observer, "node": action.node}
+
+
+def _text(lines: list[str]) -> str:
+    return "".join(f"{line}\n" for line in lines)

@@ -1,0 +1,55 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a run that takes long is waiting for, told while it waits."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import contextmanager
+from typing import Callable, Iterator, Optional
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import TimedEvent
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
+
+Tell = Callable[[TimedEvent], None]
+
+QUIET = 5.0
+"""Seconds of a phase after which people want to know what is going on."""
+_AGAIN = 30.0
+_REASONS = {
+    "discover": "the source has not answered yet",
+    "confirm": "further discoveries have to miss a node before it is pruned",
+    "turn": "another run changes this cluster",
+    "observe": "some members have not answered yet",
+    "settle": "the members do not agree yet on who is in the cluster",
+    CONNECT: "nodes are being connected",
+    PRUNE: "members are being pruned",
+}
+
+
+@contextmanager
+def told(phase: str, tell: Optional[Tell]) -> Iterator[None]:
+    """Have each of its phases that takes longer than ``QUIET`` tell why.
+
+    :param tell: None for a run whose phases nobody follows.
+    """
+    if not tell:
+        yield
+        return
+    loop = asyncio.get_running_loop()
+    began = loop.time()
+    timer: asyncio.TimerHandle
+
+    def remind() -> None:
+        nonlocal timer
+        reason = f"{_REASONS[phase]} ({loop.time() - began:.0f} s)"
+        tell({"time": utc_now(), "event": "waiting", "node": None, "reason": reason, "observer": None})
+        timer = loop.call_later(_AGAIN, remind)
+
+    timer = loop.call_later(QUIET, remind)
+    try:
+        yield
+    finally:
+        timer.cancel()

@@ -1,0 +1,100 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The members keep one table of all of them, and hold data of which others may have no copy (RabbitMQ).
+
+A node joins by itself, and loses what it had: so only one that has nothing does, as :class:`JoinsAlone` has it. A
+member leaves as :class:`Table` has it, and only if nothing is lost with it that nobody else has.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Iterator, Optional
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import (
+    Obstacle,
+    last_copy,
+    may_be_lost,
+    refused,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table, asked
+
+_JOINS = JoinsAlone(reversible=False)
+
+
+@dataclass(frozen=True)
+class HoldsData(Table):
+    """
+    accept_loss: the option of the policy.
+    """
+
+    accept_loss: tuple[str, ...] = ()
+
+    def additions(
+        self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
+    ) -> Iterator[Action]:
+        for action in _JOINS.additions(discovery, observation, wanted, staying):
+            obstacle = None
+            if action.kind == CONNECT:
+                obstacle = (
+                    self.nobody_leaves(observation)
+                    or self._is_last(action.node, observation)
+                    or _obstacle(action.node, discovery, observation)
+                )
+            yield refused(action.node, *obstacle) if obstacle else action
+        yield from self._copies(observation, wanted)
+
+    def _copies(self, observation: Observation, wanted: frozenset[str]) -> Iterator[Action]:
+        """Members that lack copies of what others have are joined once more, which gives them these."""
+        table = observation.member_table
+        for name in sorted(table.lacking & wanted) if table else ():
+            obstacle = self.nobody_leaves(observation)
+            if obstacle:
+                yield refused(name, *obstacle)
+            else:
+                yield Action(CONNECT, name, "missing", asked(table, name), detail="it has no copy of some queues")
+
+    def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
+        return self._is_last(name, observation) or super().is_unsteady(name, observation)
+
+    def _is_last(self, name: str, observation: Observation) -> Optional[Obstacle]:
+        """Why the cluster would lose something with this member."""
+        entry = observation.member_table.by_name.get(name) if observation.member_table else None
+        return last_copy(entry.only, self.accept_loss) if entry else None
+
+    def may_go(self, copy: str) -> bool:
+        """Whether the policy accepts the loss of this queue or stream."""
+        return may_be_lost(copy, self.accept_loss)
+
+    def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+        if action.observer not in observation.views:
+            return Obstacle("changing", f"{action.observer}, which was to do it, gives no answer any more")
+        if action.kind != CONNECT:
+            return super()._held_back(action, observation)
+        view, table = observation.views.get(action.node), observation.member_table
+        lacks_copies = table and action.node in table.lacking
+        if not view or view.holds or (view.peers and not lacks_copies):
+            return Obstacle("changing", "by now it gives no answer, has data, or is in a cluster")
+        return self.nobody_leaves(observation)
+
+
+def _obstacle(node: str, discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
+    """Why a node that has nothing does not join now."""
+    table = observation.member_table
+    if not table:
+        return None
+    if node in table.strangers:
+        return Obstacle("other_version", table.strangers[node])
+    if len(table.entries) > 1:
+        return None
+    unseen = [one.name for one in discovery.nodes if one.name not in observation.views]
+    if unseen:
+        return Obstacle("unseen", f"{min(unseen)} does not answer, and may be the cluster to join")
+    if discovery.status != COMPLETE:
+        return Obstacle("partial", "the source did not list all nodes, and another one may be the cluster to join")
+    return None

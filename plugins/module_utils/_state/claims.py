@@ -1,0 +1,139 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The nodes that each topology claims, so that no other one of the same memory prunes them."""
+
+from __future__ import annotations
+
+import errno
+import json
+import os
+from typing import AbstractSet, Iterator, Mapping, NamedTuple, Optional
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import that_count
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
+    Remembered,
+    Unlisted,
+    decoded,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import (
+    read_state,
+    was_written_within,
+)
+
+_AN_HOUR, _A_DAY = 3600.0, 86400.0
+_SAME_TIME = 600.0
+"""Seconds within which the nodes of a cluster do not all get new addresses."""
+_MOST_UNLISTED = 4096
+_UNREADABLE = (
+    "memory: the file in {} is damaged, or of a newer selfheal.cluster. For a day, or until its topology has a run "
+    "that mends it, no node that it may list is pruned. If there is no such topology any more, remove that folder"
+)
+_PASSING = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.ESTALE)
+"""Errors that may come between two steps of a run, and that do not mean that there is no memory."""
+
+
+class Claim(NamedTuple):
+    """A node that another topology claims.
+
+    ``topology``: empty where any may. ``problem``: what users have to know of that topology's file.
+    """
+
+    node: str
+    topology: str
+    problem: str = ""
+
+
+def claim(state: Remembered, discovery: Discovery, policy: Policy, gap: Optional[float], is_witnessed: bool) -> None:
+    """Claim what the discovery lists, and what it lacks until the topology itself would let that go.
+
+    :param gap: the seconds since the look before; None if the discovery does not count against the nodes that it lacks.
+    :param is_witnessed: whether it has asked the second witness, if the source has one.
+    """
+    lists_all = discovery.authoritative or policy.prune_unauthoritative
+    period = policy.absent_for_live if lists_all and is_witnessed else _A_DAY
+    listed = {name: state.nodes.get(name) for name in discovery.still_running}
+    listed.update((node.name, node.address) for node in discovery.nodes)
+    off = {name: state.unlisted.get(name, Unlisted()) for name in state.nodes if name not in listed}
+    if gap is not None:
+        passed = that_count(gap, period)
+        off = {name: Unlisted(looks + 1, seconds + passed if looks else 0.0) for name, (looks, seconds) in off.items()}
+    claimed = [name for name, (looks, seconds) in off.items() if looks < policy.confirmations or seconds < period]
+    claimed = claimed[-_MOST_UNLISTED:]
+    state.nodes = {**{name: state.nodes[name] for name in claimed}, **listed}
+    state.unlisted = {name: off[name] for name in claimed}
+
+
+def claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
+    """The nodes that other topologies of the same cluster claim.
+
+    Clusters that have nothing to do with each other may have nodes of one name, so that a topology counts only where it
+    has seen, or lists, at least two of these members, and not at other addresses. Of a file that cannot be read nobody
+    knows that, so that it claims all of the nodes if it names one of them, or may have.
+
+    :param folder: the topology's own.
+    :param names: the nodes in question.
+    :param members: all that are in the cluster.
+    """
+    wanted = [json.dumps(name).encode() for name in names]
+    of_all = os.path.dirname(folder)
+    try:
+        with os.scandir(of_all) as entries:
+            places = [entry.path for entry in entries if entry.path != folder]
+    except OSError as error:
+        if error.errno in _PASSING:  # the last look has told any other one
+            yield from (Claim(name, "", f"memory: {of_all} cannot be listed: {error.strerror}") for name in names)
+        return
+    own: Optional[Remembered] = None
+    for place in places:
+        try:
+            content = read_state(place)
+            # Most files name none of them, and reading thousands as JSON takes seconds. One that is cut off may have.
+            if content.endswith(b"}") and not any(name in content for name in wanted):
+                continue
+            state = decoded(content, now)
+        except (FileNotFoundError, NotADirectoryError):
+            continue  # its first run has not written it yet
+        except (OSError, ValueError):
+            if was_written_within(_A_DAY, place, now):
+                yield from (Claim(name, os.path.basename(place), _UNREADABLE.format(place)) for name in names)
+            continue
+        if not _is_within(_A_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
+            continue
+        own = own or _own(folder, now)
+        is_elsewhere = _is_within(_SAME_TIME, state.looks.last, now) and _are_elsewhere(own.nodes, state.nodes)
+        if not (is_elsewhere or _was_ours(own, state, now)):
+            yield from (Claim(name, state.topology) for name in names & state.nodes.keys())
+
+
+def _is_within(seconds: float, at: Optional[float], now: Moment) -> bool:
+    return at is not None and now.seconds - at < seconds
+
+
+def _own(folder: str, now: Moment) -> Remembered:
+    try:
+        return decoded(read_state(folder), now)
+    except (OSError, ValueError):
+        return Remembered()
+
+
+def _was_ours(own: Remembered, other: Remembered, now: Moment) -> bool:
+    """Whether the other is this topology before somebody edited it. It is not if two inventories have a topology of one
+    name each, for parts of the cluster: then both go on having runs."""
+    if own.topology != other.topology or own.began is None or other.ran is None:
+        return False
+    # When a second inventory has its first run, the first one has had all of its own before that.
+    is_over = other.ran < own.began and not _is_within(_AN_HOUR, other.ran, now)
+    both = own.nodes.keys() & other.nodes.keys()
+    return is_over and 2 * len(both) > min(len(own.nodes), len(other.nodes))
+
+
+def _are_elsewhere(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
+    """Whether all nodes that both list have another address there. One alone may have been started anew."""
+    both = [(canonical(ours[name]), canonical(theirs[name])) for name in ours.keys() & theirs.keys()]
+    known = [pair for pair in both if all(pair)]
+    return len(known) > 1 and all(one != other for one, other in known)

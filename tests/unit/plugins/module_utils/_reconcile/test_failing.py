@@ -1,0 +1,20 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs that fail because of what ``fail_on`` names."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.failing import failing_on
+
+
+@pytest.mark.parametrize(("words", "failed_on"), [(["busy"], ["busy"]), (["split"], ["split"])])
+def test_the_error_has_the_whole_result_and_its_warnings(words, failed_on) -> None:
+    values = {"verdict": "split", "verdict_reasons": ["split"], "busy": "process 7 changes this cluster"}
+    with pytest.raises(RoundError, match="^fail_on: ") as caught:
+        failing_on(words, lambda: Returned(values, ["a member is silent"]))
+    assert caught.value.result == {**values, "failed_on": failed_on}
+    assert caught.value.warnings == ["a member is silent"]

@@ -1,0 +1,55 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reading the claims of other topologies, in a fleet that shares one state directory."""
+
+from __future__ import annotations
+
+import os
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
+from ansible_collections.selfheal.cluster.plugins.module_utils._state import claims, claims_index
+from ansible_collections.selfheal.cluster.plugins.module_utils._state import store as state_file
+
+from tests.harness.simulation.cluster import Cluster
+from tests.harness.simulation.runs import Runs, pruned, refusals
+
+from .._planner.plans import name, names
+
+FIVE, FOUR = names(1, 2, 3, 4, 5), names(1, 2, 3, 4)
+
+
+def test_status_of_a_fleet_reads_each_state_file_of_the_others_once(tmp_path, monkeypatch):
+    fleet = [Runs(tmp_path, Cluster(FIVE), topology=f"chat{number}") for number in range(20)]
+    for runs in fleet:
+        runs.inspect(FOUR)
+    read = []
+    for module in (claims, claims_index):
+        monkeypatch.setattr(module, "read_state", lambda place: read.append(place) or state_file.read_state(place))
+    monkeypatch.setattr(claims_index, "_LIFETIME", 3600)
+    with sharing():
+        assert [refusals(runs.inspect(FOUR)) for runs in fleet] == [{name(5): "unconfirmed"}] * len(fleet)
+    assert len(read) == len(fleet)
+
+
+def test_outdated_index_never_allows_a_prune(tmp_path):
+    cluster = Cluster(FIVE)
+    chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
+    with sharing():
+        chat.inspect(FOUR)
+        web.inspect(FIVE)
+        assert refusals(chat.converge(FOUR)) == {name(5): "claimed"}
+    with sharing():
+        assert refusals(chat.inspect(FOUR)) == {name(5): "claimed"}
+
+
+def test_state_file_that_is_just_being_created_claims_nothing(tmp_path, monkeypatch):
+    chat, web = (Runs(tmp_path, Cluster(FIVE), topology=topology) for topology in ("chat", "web"))
+    web.inspect(FOUR)
+
+    def not_there_yet(place):
+        raise FileNotFoundError(os.path.join(place, "state.json"))
+
+    monkeypatch.setattr(claims, "read_state", not_there_yet)
+    assert pruned(chat.converge(FOUR)) == [name(5)]
+    assert chat.warnings == []

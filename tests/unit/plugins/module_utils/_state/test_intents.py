@@ -1,0 +1,107 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What runs note of the changes of a member table, wherever one of them is stopped."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Pending
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import MembershipResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import Turn
+
+from tests.harness.simulation.cluster import Cluster, SimulatedDriver
+from tests.harness.simulation.runs import Runs, refusals
+
+from .._planner.test_member_table import Cluster as Voters
+
+THREE = ["kv1", "kv2", "kv3"]
+
+
+class Stopped(BaseException):
+    """The process ends here."""
+
+
+class TableDriver(SimulatedDriver):
+    """``stops``: the run is stopped once something has been changed."""
+
+    def __init__(self, voters: Voters) -> None:
+        super().__init__(Cluster())
+        self.voters = voters
+        self.stops = False
+
+    @property
+    def rules(self) -> Table:
+        return Table(reversible=False)
+
+    async def observe(self, desired: Sequence[Node], in_scope: Any) -> Observation:
+        return self.voters.seen([node.name for node in desired])
+
+    async def settle(self, desired: Sequence[Node], in_scope: Any, done: Any) -> Observation:
+        if self.stops and self.begun:
+            raise Stopped
+        return await self.observe(desired, in_scope)
+
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: Any) -> None:
+        for action in stage:
+            self.begun.append(action)
+            self.voters.carry_out(action, [node.name for node in desired])
+            report(action, Pending("start it", is_change=True))
+
+
+class Kv(Runs):
+    """Runs on three members."""
+
+    def __init__(self, place: Path) -> None:
+        super().__init__(place, Cluster(), driver="etcd", policy={"scope": ["kv*"]})
+        self.driver = TableDriver(Voters())
+        for member in THREE:
+            self.driver.voters.add(member)
+
+    def heal(self, *listed: str) -> MembershipResult:
+        record = RunRecord("kv", False)
+
+        async def ask(_attempt: int, _pause: float) -> Discovery:
+            return Discovery.complete([Node(name) for name in listed])
+
+        asyncio.run(Reconciler(self.topology, self.driver, record, ask, self.memory()).converge(False, 5))
+        return record.done()
+
+
+@pytest.fixture
+def kv(tmp_path: Path) -> Kv:
+    return Kv(tmp_path)
+
+
+def test_only_the_run_whose_turn_it_is_strikes_out_what_another_one_was_about_to_change(kv: Kv) -> None:
+    kv.heal(*THREE)
+    changing = Turn(str(kv.folder), "2027-01-15 08:00 UTC")
+    assert asyncio.run(changing.take(0)) is None
+    kv.memory().table.intends("connect", "kv4", "kv1")
+    assert kv.heal(*THREE)["busy"]
+    assert kv.heal(*THREE, "kv4")["busy"]
+    assert kv.memory().table.has_intent
+    changing.end()
+    assert kv.heal(*THREE)["verdict"] == "whole"
+    assert not kv.memory().table.has_intent
+
+
+def test_a_run_that_is_stopped_after_it_added_a_member_leaves_it_known_as_ours(kv: Kv) -> None:
+    kv.driver.stops = True
+    with pytest.raises(Stopped):
+        kv.heal(*THREE, "kv4")
+    kv.driver.stops = False
+    assert refusals(kv.heal(*THREE, "kv4")) == {"kv4": "awaiting_start"}
+    assert kv.memory().table.ours == {"4"}
+    assert not kv.memory().table.has_intent

@@ -1,0 +1,383 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What one run knows of those before it."""
+
+from __future__ import annotations
+
+import errno
+import json
+import os
+import time
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
+
+from tests.harness.simulation.cluster import Cluster
+from tests.harness.simulation.runs import Runs, pruned, refusals
+
+from .._planner.plans import discovered, name, names
+
+FIVE = names(1, 2, 3, 4, 5)
+TEN_MINUTES = {"absent_for": 600}
+
+
+def test_three_runs_within_a_minute_with_one_record_less_each_prune_one(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "1"})
+    went = []
+    for listed in (names(1, 2, 3, 4), names(1, 2, 3), names(1, 2)):
+        result = runs.converge(listed)
+        went += pruned(result)
+        runs.clock.passes(20)
+    assert went == [name(5)]
+    assert refusals(result) == {name(3): "max_prune", name(4): "max_prune"}
+    runs.clock.passes(300)
+    assert pruned(runs.converge(names(1, 2, 3))) == [name(4)]
+
+
+@pytest.mark.parametrize(("interval", "fewest"), [(3600, 4), (200, 4), (60, 11)])
+def test_an_absence_is_counted_over_runs_and_a_gap_as_a_third_at_most(tmp_path, interval, fewest) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    for number in range(1, fewest + 1):
+        result = runs.converge(names(1, 2, 3, 4))
+        assert pruned(result) == ([name(5)] if number == fewest else []), number
+        runs.clock.passes(interval)
+
+
+def test_looks_without_a_change_count_and_one_that_lists_the_node_begins_it_anew(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    for _look in range(3):
+        runs.inspect(names(1, 2, 3, 4))
+        runs.clock.passes(200)
+    assert pruned(runs.converge(names(1, 2, 3, 4), check=True)) == [name(5)]
+    runs.inspect(FIVE)
+    result = runs.converge(names(1, 2, 3, 4))
+    assert refusals(result) == {name(5): "not_yet"}
+    assert result["memory"]["missing"] == {name(5): "2027-01-15T08:10:00Z"}
+    assert "missing since 2027-01-15 08:10 UTC, may go from 2027-01-15 08:20 UTC on" in " ".join(runs.warnings)
+
+
+@pytest.mark.parametrize("doubtful", [Discovery.failed(["SERVFAIL"]), Discovery.partial(discovered(1).nodes, ["half"])])
+def test_a_look_that_failed_or_was_partial_neither_counts_nor_resets(tmp_path, doubtful) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    for listed in (names(1, 2, 3, 4), names(1, 2, 3, 4), names(1, 2, 3, 4), doubtful, names(1, 2, 3, 4)):
+        try:
+            assert not pruned(runs.converge(listed)) or runs.clock.now.seconds == 1400
+        except RoundAborted:
+            assert doubtful.status == "failed"
+        runs.clock.passes(100 if listed is doubtful else 150)
+    assert not runs.cluster.peers(name(5)) or pruned(runs.converge(names(1, 2, 3, 4)))
+
+
+def test_a_node_that_joined_before_the_source_listed_it_is_missing_since_then(tmp_path: Path) -> None:
+    """Its name may be that of an earlier node, since addresses are used again."""
+    runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5)), policy={**TEN_MINUTES, "max_prune": "100%"})
+    for listed in (names(1, 2, 3, 5), *[names(1, 2, 3)] * 8):
+        runs.converge(listed)
+        runs.clock.passes(200)
+    assert runs.cluster.island(name(1)) == names(1, 2, 3)
+    runs.cluster.complete(names(1, 2, 3, 5))
+    runs.cluster.alive.add(name(4))
+    runs.cluster.complete(names(1, 2, 3, 4, 5))
+    for _look in range(3):
+        assert refusals(runs.converge(names(1, 2, 3))) == {name(4): "not_yet", name(5): "not_yet"}
+        runs.clock.passes(200)
+    assert refusals(runs.converge(names(1, 2, 3, 4))) == {}
+    assert runs.cluster.island(name(1)) == names(1, 2, 3, 4)
+
+
+def test_a_new_server_under_the_name_of_a_pruned_one_is_missing_since_it_joined(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    for _run in range(4):
+        runs.clock.passes(200)
+        result = runs.converge(names(1, 2, 3, 4))
+    assert pruned(result) == [name(5)]
+    runs.cluster.complete(FIVE)
+    assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
+
+
+def test_looks_at_an_empty_list_neither_count_nor_begin_an_absence(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs.inspect(names(1, 2, 3, 4, 5))
+    for listed in (*[names()] * 9, names(1, 2, 3, 4), names()):
+        runs.clock.passes(200)
+        runs.inspect(listed)
+    runs.clock.passes(200)
+    assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
+    runs.clock.passes(200)
+    assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
+    runs.clock.passes(200)
+    assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
+
+
+def test_looks_at_a_list_of_which_nobody_answers_do_not_count(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
+    runs.inspect(names(1, 2, 3, 4, 5, 9))
+    for _look in range(9):
+        runs.clock.passes(200)
+        with pytest.raises(RoundAborted):
+            runs.inspect(names(9))
+    runs.clock.passes(200)
+    assert refusals(runs.converge(names(1, 2, 3, 4, 9)))[name(5)] == "not_yet"
+
+
+def events(result: Mapping[str, Any]) -> list[tuple[str, str]]:
+    return [(event["event"], event["node"]) for event in result["events"] if event["node"]]
+
+
+def test_who_left_and_is_back_has_come_back_and_does_not_leave_again(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE))
+    assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
+    for _run in range(2):
+        runs.clock.passes(60)
+        runs.cluster.complete(FIVE)
+        result = runs.converge(names(1, 2, 3, 4))
+        assert events(result) == [("came_back", name(5))]
+        assert "policy.fence" in " ".join(runs.warnings)
+    runs.clock.passes(60)
+    runs.converge(FIVE)
+    assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
+
+
+def test_the_history_has_what_was_changed_and_by_which_run(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5), names(4)))
+    runs.converge(names(1, 2, 3, 4))
+    runs.converge(names(1, 2, 3, 4))
+    changes = runs.inspect(names(1, 2, 3, 4))["changes"]
+    assert [(change["event"], change["node"]) for change in changes] == [("joined", name(4)), ("left", name(5))]
+    assert all("@" in change["run"] and change["time"] for change in changes)
+
+
+def test_the_verdict_of_the_last_run_is_known_to_the_next(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(names(1, 2)))
+    assert runs.memory().verdict is None
+    runs.converge(names(1, 2, 3))
+    assert runs.memory().verdict == "not_whole"
+    runs.inspect(names(1, 2))
+    assert runs.memory().verdict == "not_whole"
+    runs.converge(names(1, 2))
+    assert runs.memory().verdict == "whole"
+
+
+def test_two_topologies_over_one_mesh_do_not_prune_each_others_nodes(tmp_path: Path) -> None:
+    cluster = Cluster(FIVE)
+    one = Runs(tmp_path, cluster, policy={"max_prune": "100%"})
+    other = Runs(tmp_path, cluster, one.clock, topology="web", policy={"max_prune": "100%"})
+    other.inspect(names(4, 5))
+    assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
+    assert "topology 'web' lists it" in " ".join(one.warnings)
+    assert set(refusals(other.converge(names(4, 5))).values()) == {"claimed"}
+
+
+def sharing_a_mesh(place: Path, **options: Any) -> tuple[Runs, Runs]:
+    """One topology that lists nodes 1 to 3, and another one with these options, for the rest of the mesh."""
+    one = Runs(place, Cluster(FIVE), policy={"max_prune": "100%"})
+    return one, Runs(place, one.cluster, one.clock, topology="web", **options)
+
+
+def test_what_a_partial_discovery_lists_is_claimed_along_with_what_was_claimed_before(tmp_path: Path) -> None:
+    one, other = sharing_a_mesh(tmp_path)
+    other.inspect(Discovery.partial([Node(name(4))], ["a namespace is forbidden"]))
+    other.inspect(Discovery.partial([Node(name(5))], ["another one is"]))
+    assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
+
+
+def test_a_source_that_fails_for_days_loses_no_claim_as_long_as_its_topology_has_runs(tmp_path: Path) -> None:
+    one, other = sharing_a_mesh(tmp_path, policy={"prune": False})
+    other.converge(names(5))
+    for _run in range(6):
+        one.clock.passes(12 * 3600)
+        with pytest.raises(RoundAborted):
+            other.converge(Discovery.failed(["503"]))
+    assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
+    one.clock.passes(25 * 3600)
+    assert pruned(one.converge(names(1, 2, 3, 4))) == [name(5)]
+
+
+def answered(asked: float, ttl: float, *listed: int) -> Discovery:
+    """From a nameserver that may have a cache."""
+    return replace(discovered(*listed), answers=(Answered("app.example.test A", "127.0.0.53:53", asked, ttl),))
+
+
+@pytest.mark.parametrize(
+    ("later", "policy", "fewest"),
+    [
+        (discovered(4), {}, 2),
+        (discovered(4), {"confirmations": 3}, 3),
+        (discovered(4), {"absent_for": 1800}, 4),
+        (discovered(4), {"absent_for": 6 * 3600}, 7),
+        (Discovery.complete([]), {}, None),
+        (Discovery.complete([]), {"allow_empty": True}, 2),
+        (Discovery.partial([Node(name(4))], ["half"]), {}, None),
+        (Discovery.complete([Node(name(4))], authoritative=False), {}, 25),
+        (Discovery.complete([Node(name(4))], authoritative=False), {"prune_unauthoritative": True}, 2),
+    ],
+)
+def test_a_claim_lasts_until_its_topology_would_let_the_node_go(tmp_path: Path, later, policy, fewest) -> None:
+    one, other = sharing_a_mesh(tmp_path, policy=policy)
+    other.inspect(names(4, 5))
+    for number in range(1, 50 if fewest is None else fewest + 1):
+        one.clock.passes(3600)
+        other.inspect(later)
+        result = one.converge(names(1, 2, 3, 4), check=True)
+        assert pruned(result) == ([name(5)] if number == fewest else []), number
+
+
+def test_a_claim_lasts_anew_once_the_node_is_listed_again(tmp_path: Path) -> None:
+    one, other = sharing_a_mesh(tmp_path)
+    for listed in (names(4, 5), names(4), names(4, 5), names(4)):
+        one.clock.passes(60)
+        other.inspect(listed)
+        assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
+
+
+@pytest.mark.parametrize(("first", "then", "stay"), [((31, 29), (32, 28), True), ((61, 29), (121, 29), False)])
+def test_what_a_cache_may_have_answered_ends_no_claim(tmp_path: Path, first, then, stay) -> None:
+    one, other = sharing_a_mesh(tmp_path)
+    other.inspect(answered(30, 30, 4, 5))
+    for asked, ttl in (first, then):
+        one.clock.passes(31)
+        other.inspect(answered(asked, ttl, 4))
+    assert (refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}) == stay
+
+
+class Witnessed(Runs):
+    """Those of a source whose list lacks a node that a second witness lists, which only confirmations ask."""
+
+    running = names(5)
+
+    async def _ask(self, found: Discovery, attempt: int) -> Discovery:
+        return replace(found, still_running=self.running) if attempt else found
+
+
+def test_a_node_that_a_second_witness_lists_stays_claimed(tmp_path: Path) -> None:
+    everybody = {"max_prune": "100%"}
+    one = Runs(tmp_path, Cluster(FIVE), policy=everybody)
+    config = {"namespace": "b", "service_name": "web", "node_basename": "app", "lookup": "endpoint_slices"}
+    options = {"topology": "web", "strategy": "kubernetes", "config": config, "policy": everybody}
+    other = Witnessed(tmp_path, one.cluster, one.clock, **options)
+    other.inspect(names(3, 4, 5))
+    for _run in range(3):
+        for _look in range(3):
+            one.clock.passes(60)
+            other.inspect(names(3, 4))
+            assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
+        assert refusals(other.converge(names(3, 4)))[name(5)] == "still_running"
+        assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
+    other.running = names()
+    other.converge(names(3, 4), check=True)
+    assert pruned(one.converge(names(1, 2, 3, 4))) == [name(5)]
+
+
+def test_what_a_topology_listed_before_somebody_edited_it_keeps_nobody_for_long(tmp_path: Path) -> None:
+    before = Runs(tmp_path, Cluster(FIVE))
+    before.converge(FIVE)
+    before.clock.passes(60)
+    after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": ["*"]})
+    assert after.folder != before.folder
+    assert refusals(after.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
+    after.clock.passes(3600)
+    assert pruned(after.converge(names(1, 2, 3, 4))) == [name(5)]
+
+
+@pytest.mark.parametrize("interval", [60, 6 * 3600])
+def test_two_topologies_of_one_name_that_share_most_nodes_do_not_prune_each_others(tmp_path: Path, interval) -> None:
+    """As with two inventories, each for a region and the nodes that both share."""
+    one = Runs(tmp_path, Cluster(names(1, 2, 3, 4)))
+    other = Runs(tmp_path, one.cluster, one.clock, policy={"scope": ["*"]})
+    for _run in range(3):
+        assert refusals(other.converge(names(1, 2, 4))).keys() <= names(3)
+        one.clock.passes(30)
+        assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed"}
+        one.clock.passes(interval - 30)
+
+
+def test_two_topologies_of_one_name_that_list_a_part_each_do_not_prune_each_others_nodes(tmp_path: Path) -> None:
+    one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
+    other = Runs(tmp_path, one.cluster, one.clock, policy={"max_prune": "100%", "scope": ["*"]})
+    other.inspect(names(3, 4, 5))
+    assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
+
+
+def test_nodes_of_one_name_in_another_cluster_claim_nothing(tmp_path: Path) -> None:
+    one = Runs(tmp_path, Cluster(names(1, 2, 5)))
+    other = Runs(tmp_path, Cluster(names(5, 6, 7)), one.clock, topology="staging")
+    other.converge(names(5, 6, 7))
+    assert pruned(one.converge(names(1, 2))) == [name(5)]
+
+
+@pytest.mark.parametrize(("later", "goes"), [(60, True), (3600, False)])
+def test_nodes_of_the_same_names_at_other_addresses_are_another_cluster(tmp_path: Path, later, goes) -> None:
+    """As with StatefulSets in production and staging. After an hour all of them may have been started anew."""
+
+    def listed(network: str, *numbers: int) -> Discovery:
+        return Discovery.complete([Node(name(number), f"{network}.{number}") for number in numbers])
+
+    production = Runs(tmp_path, Cluster(FIVE))
+    staging = Runs(tmp_path, Cluster(FIVE), production.clock, topology="staging")
+    staging.inspect(listed("10.2.0", 1, 2, 3, 4, 5))
+    production.clock.passes(later)
+    result = production.converge(listed("10.1.0", 1, 2, 3, 4))
+    assert pruned(result) == ([name(5)] if goes else [])
+    assert refusals(result) == ({} if goes else {name(5): "claimed"})
+
+
+def is_newer(content: bytes) -> bytes:
+    return json.dumps({**json.loads(content), "version": 2}).encode()
+
+
+@pytest.mark.parametrize(
+    "damage",
+    [lambda content: content[:-30], lambda content: content.replace(b":", b";"), is_newer, lambda _content: b""],
+    ids=["cut off", "damaged", "newer", "empty"],
+)
+def test_the_claims_of_another_topology_outlive_its_file_for_a_day(tmp_path: Path, damage) -> None:
+    one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
+    one.clock.jumps(time.time() - one.clock.now.wall)  # to that of the file system
+    other = Runs(tmp_path, one.cluster, one.clock, topology="web")
+    other.inspect(names(1, 5))
+    file = other.folder / "state.json"
+    file.write_bytes(damage(file.read_bytes()))
+    result = one.converge(names(1, 2, 3), check=True)
+    assert refusals(result) == {name(4): "claimed", name(5): "claimed"}
+    assert f"the file in {other.folder} is damaged, or of a newer" in " ".join(one.warnings)
+    one.clock.passes(86400 + 60)
+    assert pruned(one.converge(names(1, 2, 3))) == sorted(names(4, 5))
+    assert "is damaged" not in " ".join(one.warnings)
+
+
+@pytest.mark.parametrize("number", [errno.EMFILE, errno.ENOMEM, errno.EIO], ids=errno.errorcode.get)
+def test_nobody_is_pruned_while_the_other_topologies_cannot_be_listed(tmp_path: Path, monkeypatch, number) -> None:
+    def refuse(_path: str) -> None:
+        raise OSError(number, os.strerror(number))
+
+    one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
+    Runs(tmp_path, one.cluster, one.clock, topology="web").inspect(names(1, 5))
+    with monkeypatch.context() as patched:
+        patched.setattr(os, "scandir", refuse)
+        result = one.converge(names(1, 2, 3))
+    assert refusals(result) == {name(4): "claimed", name(5): "claimed"}
+    assert f"cannot be listed: {os.strerror(number)}" in " ".join(one.warnings)
+    assert pruned(one.converge(names(1, 2, 3))) == [name(4)]
+
+
+def test_two_inventories_with_a_topology_of_one_name_do_not_age_each_others_absences(tmp_path: Path) -> None:
+    one = Runs(tmp_path, Cluster(names(1, 2, 3)), policy=TEN_MINUTES)
+    other = Runs(tmp_path, Cluster(names(7, 8, 9)), one.clock, policy=TEN_MINUTES)
+    assert one.folder == other.folder
+    one.inspect(names(1, 2, 3))
+    for _look in range(9):
+        one.clock.passes(300)
+        other.inspect(names(7, 8, 9))
+    assert refusals(one.converge(names(1, 2))) == {name(3): "not_yet"}
+
+
+def test_protected_members_stay_and_the_cluster_is_whole(tmp_path: Path) -> None:
+    runs = Runs(tmp_path, Cluster(FIVE), policy={"protect": ["*.5"]})
+    result = runs.converge(names(1, 2, 3, 4))
+    assert (pruned(result), result["converged"]) == ([], True)
