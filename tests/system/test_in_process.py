@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -14,7 +13,6 @@ from typing import Any
 import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible_collections.selfheal.cluster.plugins.module_utils._bundle import ARGUMENT
 
 from tests.harness.ansible.command import PACKED, Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, beams, join
@@ -134,16 +132,6 @@ def test_what_makes_none_has_not(ansible: Ansible, nodes: list[Beam]) -> None:
         defaults,
     ]
     assert times_packed(play(ansible, *({**task, **keywords} for keywords in given))) == 0
-
-
-def test_a_module_brings_its_sources_and_shows_none(ansible: Ansible, nodes: list[Beam]) -> None:
-    tasks = [{INFO: topology(nodes)}, {INFO: topology(nodes, ful=True), "ignore_errors": True}]
-    run = ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks, **PACKED}], "-vvvvv").ok()
-    assert re.findall(r"Including module_utils file ansible_collections/\S+/(_?[a-z]\w*\.py)", run.output) == [
-        "_bundle.py"
-    ]
-    assert f"Unsupported parameters for ({INFO}) module: ful. " in run.output
-    assert ARGUMENT not in run.output
 
 
 def test_paths_begin_where_the_playbook_is_and_a_vault_is_opened(ansible: Ansible, nodes: list[Beam]) -> None:

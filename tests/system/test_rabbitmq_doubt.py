@@ -88,11 +88,11 @@ def test_a_member_gets_its_copies_back_though_runs_are_killed_meanwhile(rabbits:
     with rabbits(3) as nodes, ExitStack() as stack:
         cluster(nodes)
         *staying, lost = nodes
-        with client(lost.address) as shop:
+        with client(staying[0].address) as shop:
             shop.declare("orders", "quorum")
             shop.declare("shared by two", "quorum")
             shop.publish("shared by two", b"1")
-        lost.take_copy_off("shared by two", staying[1])
+        staying[0].take_copy_off("shared by two", staying[1])
         members = [*staying, without_disk(lost, stack)]
         everyone = {node.name for node in members}
         for killed_in in ("_take_off", "_take_in"):

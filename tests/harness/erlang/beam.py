@@ -128,10 +128,12 @@ class Beam:
 
     def wait_ready(self, timeout: float = 60) -> None:
         """Block until the node runs; :raises RuntimeError: it did not come up."""
-        while True:
-            line = self._line(timeout)
-            if line == "ready":
-                return
+        printed = []
+        try:
+            while (line := self._line(timeout)) != "ready":
+                printed.append(line)
+        except RuntimeError as error:
+            raise RuntimeError("\n".join([f"{error}, after it printed:", *printed])) from None
 
     def eval(self, expression: str, timeout: float = 60) -> str:
         """The value of an Erlang expression as ``~0tp`` prints it; ``{text, String}`` gives the bare string."""

@@ -177,6 +177,14 @@ class Rabbit(Beam):
         """Whether its member table is in Mnesia, which is the default before RabbitMQ 4.2."""
         return self.eval("(catch rabbit_khepri:is_enabled()) =:= true") == "false"
 
+    def has_applied_all_metadata(self) -> bool:
+        """Whether this node has applied all that the Khepri leader has logged."""
+        store = "{rabbitmq_metadata, node()}"
+        applied = f"maps:get(last_applied, ra:key_metrics({store}))"
+        return (
+            self.eval(f"{applied} =:= maps:get(last_index, ra:key_metrics(element(3, ra:members({store}))))") == "true"
+        )
+
     def copies(self, queue: str) -> frozenset[str]:
         """The nodes that have one of a quorum queue."""
         found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'
@@ -267,7 +275,13 @@ def cluster(nodes: Sequence[Rabbit]) -> None:
 
 
 def without_disk(node: Rabbit, stack: ExitStack) -> Rabbit:
-    """The same node, killed and started again by its name with an empty disk, until the stack ends."""
+    """The same node, killed and started again by its name with an empty disk, until the stack ends.
+
+    The node must lead no queue. Khepri would record the new leader and send that entry to the emptied node, and an
+    entry that arrives during its boot can crash the boot (RabbitMQ 4.2.5).
+    """
+    if not node.keeps_mnesia():
+        wait_until(node.has_applied_all_metadata, 60, "Khepri to have nothing left to send")
     node.kill()
     emptied = Rabbit(node.address, node.home, int(node.port or 0))
     stack.callback(emptied.kill)
