@@ -16,21 +16,30 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import unknown_options
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import capture
+
+DEBUG_VERBOSITY = 3
+"""From this verbosity on (``-vvv``), a result has the key ``debug_log``."""
 
 
 class Request(NamedTuple):
-    """``params`` are validated; ``secrets`` must not appear in any output."""
+    """``params`` are validated; ``secrets`` must not appear in any output; ``verbosity`` counts Ansible's ``-v``."""
 
     params: Mapping[str, Any]
     check_mode: bool
     secrets: AbstractSet[str]
+    verbosity: int = 0
+
+    @property
+    def topology(self) -> str:
+        return str(self.params.get("topology") or "default")
 
     def masked(self, value: Any) -> Any:
         return mask(value, self.secrets)
 
     def failure(self, problem: str) -> str:
         """The problem after the name of the topology. The name is added before masking, since it may hold a secret."""
-        return str(self.masked(f"topology {self.params.get('topology') or 'default'!r}: {problem}"))
+        return str(self.masked(f"topology {self.topology!r}: {problem}"))
 
 
 class Command(NamedTuple):
@@ -50,6 +59,15 @@ class CommandResult(NamedTuple):
 
 def execute(command: Command, request: Request) -> CommandResult:
     """Run the command. It never raises: a failure is in the result."""
+    if request.verbosity < DEBUG_VERBOSITY:
+        return _result_of(command, request)
+    with capture(request.topology, request.masked) as captured:
+        result = _result_of(command, request)
+    values, warnings = result.returned
+    return result._replace(returned=Returned({**values, "debug_log": captured.lines()}, warnings))
+
+
+def _result_of(command: Command, request: Request) -> CommandResult:
     try:
         return CommandResult(command.run(request))
     except FailedWithResult as error:
@@ -74,7 +92,8 @@ class ClusterModule(AnsibleModule):
 
     @property
     def request(self) -> Request:
-        return Request(self.params, self.check_mode, self.no_log_values)
+        # AnsibleModule has no public attribute for the verbosity. Without this one, only the debug log is lost.
+        return Request(self.params, self.check_mode, self.no_log_values, getattr(self, "_verbosity", 0))
 
     def fail_json(self, msg: str, **kwargs: Any) -> NoReturn:
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.

@@ -170,6 +170,14 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+debug_log:
+  description: The debug log, which shows what was discovered, what each member reported, each decision with its
+    reason, and each call with its duration. Secrets are masked. It has the newest 5,000 lines.
+  returned: with C(-vvv) or more, also on failure
+  type: list
+  elements: str
+  sample:
+    - "2026-11-22T14:03:07.412Z chat: discovery is complete and lists 3 nodes"
 status:
   description: The status of the discovery, V(complete), V(partial) or V(failed).
   returned: always

@@ -78,6 +78,13 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+debug_log:
+  description: The debug log, which shows which state directory was used. Secrets are masked.
+  returned: with C(-vvv) or more, also on failure
+  type: list
+  elements: str
+  sample:
+    - "2026-11-22T14:03:07.412Z chat: state directory is /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20"
 msg:
   description: The same in a sentence, with the runs that it counts for.
   returned: success

@@ -61,6 +61,14 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+debug_log:
+  description: The debug log, which shows what was discovered, and how long that took. Secrets are masked. It has the
+    newest 5,000 lines.
+  returned: with C(-vvv) or more, also on failure
+  type: list
+  elements: str
+  sample:
+    - "2026-11-22T14:03:07.412Z chat: discovery is complete and lists 3 nodes"
 nodes:
   description: The nodes that should be in the cluster, in every state.
   returned: always
@@ -155,13 +163,17 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, PARTIAL
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log_discovery, log_duration
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.listing import listing_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 
 def run_module(request: Request) -> Returned:
     source = source_of(request.params)
-    result = listing_of(discover(source, request.params["attempt"]))
+    with log_duration("discover"):
+        discovery = discover(source, request.params["attempt"])
+    log_discovery(discovery)
+    result = listing_of(discovery)
     reasons = "; ".join(result["reasons"])
     if result["status"] == FAILED:
         raise FailedWithResult(f"the discovery failed: {reasons}", result)

@@ -1,0 +1,81 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The debug log that a module returns with -vvv."""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, execute
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import debug_log
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
+
+SECRET = "s3cr3t\\cookie"
+
+
+def logged(work: Callable[[], object], topology: str = "chat") -> list[str]:
+    """Return the lines that the work logs with -vvv, without their times."""
+
+    def run(_request: Request) -> Returned:
+        work()
+        return Returned({})
+
+    result = execute(Command({}, run), Request({"topology": topology}, False, {SECRET}, 3))
+    return [line.partition("Z ")[2] or line for line in result.returned.values["debug_log"]]
+
+
+@pytest.mark.parametrize(("verbosity", "keys"), [(0, set()), (2, set()), (3, {"debug_log"}), (4, {"debug_log"})])
+def test_log_is_returned_from_verbosity_three(verbosity, keys):
+    result = execute(Command({}, lambda _request: Returned({})), Request({}, False, set(), verbosity))
+    assert set(result.returned.values) == keys
+
+
+@pytest.mark.parametrize("error", [RoundError("aborted", {}), ClusterError("wrong"), KeyError(), KeyboardInterrupt()])
+def test_log_is_returned_on_failure(error):
+    def work() -> None:
+        with debug_log.log_duration("observe"):
+            raise error
+
+    (line,) = logged(work)
+    assert line.startswith(f"chat: observe ended with {type(error).__name__} after ")
+
+
+def test_concurrent_runs_get_only_their_own_lines():
+    barrier = threading.Barrier(2, timeout=30)
+
+    def run(topology: str) -> list[str]:
+        return logged(lambda: (barrier.wait(), log.debug("in %s", topology), barrier.wait()), topology)
+
+    with ThreadPoolExecutor(2) as pool:
+        assert list(pool.map(run, ["chat", "web"])) == [["chat: in chat"], ["web: in web"]]
+
+
+def test_only_the_newest_lines_are_kept(monkeypatch):
+    monkeypatch.setattr(debug_log, "MAX_LINES", 2)
+    lines = logged(lambda: [log.debug("line %d", number) for number in range(5)])
+    assert lines == ["chat: 3 earlier lines were dropped", "chat: line 3", "chat: line 4"]
+
+
+def test_cutting_a_long_line_exposes_no_part_of_a_secret():
+    (line,) = logged(lambda: log.debug("%s%s and more", "x" * (debug_log.MAX_LINE_LENGTH - 12), SECRET))
+    assert line.endswith("x******…")
+
+
+def test_outside_text_cannot_forge_a_line():
+    assert logged(lambda: log.debug("%s", "one\ntwo\x1b[2J")) == ["chat: one two [2J"]
+
+
+def test_unmasked_lines_do_not_reach_the_root_logger(monkeypatch):
+    records: list[logging.LogRecord] = []
+    handler = logging.Handler()
+    monkeypatch.setattr(handler, "emit", records.append)
+    monkeypatch.setattr(logging.getLogger(), "handlers", [handler])
+    assert logged(lambda: log.debug("%s", SECRET)) == ["chat: ********"]
+    assert records == []
