@@ -133,14 +133,14 @@ def _mapping(argument: str, value: Any) -> Mapping[str, Any]:
 
 def _result(planned: Plan) -> dict[str, Any]:
     def lines(*keys: str, of: Any) -> list[dict[str, Any]]:
-        return [{key: getattr(action, key) for key in keys} for action in of]
+        return [{**{key: getattr(action, key) for key in keys}, "reason": action.reason.value} for action in of]
 
     return {
         "connect": lines("observer", "node", "reason", "detail", of=planned.connects),
         "prune": lines("observer", "node", "reason", "detail", of=planned.prunes),
         "keep": lines("node", "reason", "detail", of=planned.of(KEEP)),
         "refused": [
-            {"node": action.node, "action": action.refused, "reason": action.reason, "detail": action.detail}
+            {"node": action.node, "action": action.refused, "reason": action.reason.value, "detail": action.detail}
             for action in planned.refusals
         ],
         "islands": [list(island) for island in planned.islands],

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Verdict
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.outcomes import outcomes
 
 
@@ -40,7 +41,7 @@ def _fails(result: Mapping[str, Any], failure: Any, allow: Collection[str] | Non
     if allow is None:
         return failed
     verdict = result.get("verdict")
-    return verdict not in allow and (failed or verdict != "whole")
+    return verdict not in allow and (failed or verdict != Verdict.WHOLE)
 
 
 class FilterModule:

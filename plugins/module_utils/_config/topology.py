@@ -20,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
     Topology,
     check_known,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 AUTO = "auto"
@@ -183,8 +184,6 @@ def fail_on_of(given: Collection[str]) -> list[str]:
     words = list_of(given)
     if not words:
         return words
-    from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS
-
     known = (*VERDICTS, BUSY)
     for word in words:
         if word not in known:

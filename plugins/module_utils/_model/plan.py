@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Callable, NamedTuple, Optional, Sequence, Tuple
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+
 CONNECT = "connect"
 PRUNE = "prune"
 KEEP = "keep"
@@ -19,13 +21,13 @@ class Action(NamedTuple):
     """One line of a plan.
 
     ``observer`` is the member on which the call is made; a node that leaves by a call on itself is its own observer, a
-    refused or kept node has none. ``reason`` is one word, ``detail`` explains it to people. ``refused`` is the kind of
+    refused or kept node has none. ``detail`` explains ``reason`` to people. ``refused`` is the kind of
     action that a REFUSE stands for. ``rejoin``: the node first leaves all that it is linked to.
     """
 
     kind: str
     node: str
-    reason: str
+    reason: Reason
     observer: Optional[str] = None
     refused: Optional[str] = None
     detail: str = ""

@@ -11,6 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 
@@ -28,9 +29,11 @@ def connect_actions(
     for node in sorted(discovery.nodes, key=lambda node: node.name):
         view = observation.views.get(node.name)
         if node.state == TERMINATING or (view and view.stopping):
-            yield Action(KEEP, node.name, TERMINATING, detail="neither connected nor pruned until it is gone")
+            yield Action(KEEP, node.name, Reason.TERMINATING, detail="neither connected nor pruned until it is gone")
         elif node.state == NOT_READY and not policy.include_not_ready:
-            yield Action(KEEP, node.name, NOT_READY, detail="never pruned, and not newly connected (include_not_ready)")
+            yield Action(
+                KEEP, node.name, Reason.NOT_READY, detail="never pruned, and not newly connected (include_not_ready)"
+            )
         else:
             wanted.add(node.name)
     yield from rules.additions(discovery, observation, frozenset(wanted), staying)

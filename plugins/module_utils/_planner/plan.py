@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.connect import connect_actions
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import prune_actions, undesired_members
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import not_whole, without_links
@@ -49,12 +50,12 @@ def plan(
 
 def paused(plan: Plan, detail: str) -> Plan:
     """The same plan, of which nothing is done, since somebody wants it so."""
-    return _halted(plan, Obstacle("paused", detail))
+    return _halted(plan, Obstacle(Reason.PAUSED, detail))
 
 
 def unsettled(plan: Plan, detail: str) -> Plan:
     """The same plan, of which nothing is done, since an earlier change may still be carried out."""
-    return _halted(plan, Obstacle("unknown", detail))
+    return _halted(plan, Obstacle(Reason.UNKNOWN, detail))
 
 
 def _halted(plan: Plan, why: Obstacle) -> Plan:

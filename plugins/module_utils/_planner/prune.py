@@ -18,11 +18,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy imp
     Policy,
     minutes,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import OTHER_MEMBERSHIP, may_not_leave
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import may_not_leave
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 _COMES_BACK = "; delete its database before it is started again, or it comes back as a member by itself"
-_WILL_GO = ("no_answer", "no_memory", "not_yet")
+_WILL_GO = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
 """A member that is refused for one of these goes later, so it counts towards the limits."""
 
 
@@ -64,7 +65,7 @@ def prune_actions(
             yield verdict
         elif name not in going:
             needed = f"{policy.confirmations} complete discoveries in a row have to miss it"
-            yield _refuse(name, "unconfirmed", f"{needed}, and a run that changes something asks for them")
+            yield _refuse(name, Reason.UNCONFIRMED, f"{needed}, and a run that changes something asks for them")
         else:
             yield from rules.removals(name, going, observation, why)
 
@@ -82,11 +83,11 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
 def _exempt(name: str, observation: Observation, policy: Policy) -> Optional[Action]:
     names = observation.names_of(name)
     if policy.scope and not policy.in_scope(*names):
-        return Action(KEEP, name, "out_of_scope", detail=f"policy.scope is {', '.join(policy.scope)}")
+        return Action(KEEP, name, Reason.OUT_OF_SCOPE, detail=f"policy.scope is {', '.join(policy.scope)}")
     if any(_protects(pattern, own) for own in names for pattern in policy.protect):
-        return Action(KEEP, name, "protected", detail=f"policy.protect is {', '.join(policy.protect)}")
+        return Action(KEEP, name, Reason.PROTECTED, detail=f"policy.protect is {', '.join(policy.protect)}")
     if name in observation.views and observation.views[name].stopping:
-        return Action(KEEP, name, "terminating", detail="it reports that it is stopping")
+        return Action(KEEP, name, Reason.TERMINATING, detail="it reports that it is stopping")
     return None
 
 
@@ -105,19 +106,23 @@ def _refused_by_source(
 ) -> Optional[Action]:
     """A refusal if the source does not prove that the node is gone."""
     if not policy.prune:
-        return _refuse(name, "prune_off", "policy.prune is false")
+        return _refuse(name, Reason.PRUNE_OFF, "policy.prune is false")
     if not discovery.authoritative and not policy.prune_unauthoritative:
-        return _refuse(name, "unauthoritative", "the strategy cannot list every node (policy.prune_unauthoritative)")
+        return _refuse(
+            name, Reason.UNAUTHORITATIVE, "the strategy cannot list every node (policy.prune_unauthoritative)"
+        )
     if not policy.scope:
-        return _refuse(name, "no_scope", "set policy.scope to the names that may go, such as ['app@*'] or ['web*']")
+        return _refuse(
+            name, Reason.NO_SCOPE, "set policy.scope to the names that may go, such as ['app@*'] or ['web*']"
+        )
     if discovery.samples or absence.samples:
-        return _refuse(name, "samples", absence.samples or "; ".join(discovery.reasons))
+        return _refuse(name, Reason.SAMPLES, absence.samples or "; ".join(discovery.reasons))
     if discovery.status != COMPLETE:
-        return _refuse(name, "partial", f"the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
+        return _refuse(name, Reason.PARTIAL, f"the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
     if listed_as in absence.claimed:
-        return _refuse(name, "claimed", _claimed_by(absence.claimed[listed_as]))
+        return _refuse(name, Reason.CLAIMED, _claimed_by(absence.claimed[listed_as]))
     if listed_as in discovery.still_running:
-        return _refuse(name, "still_running", "the source's list lacks it, and its pod runs or waits to start")
+        return _refuse(name, Reason.STILL_RUNNING, "the source's list lacks it, and its pod runs or waits to start")
     return None
 
 
@@ -141,17 +146,17 @@ def _refused_alone(
 ) -> Optional[Action]:
     why_not = may_not_leave(observation, rules)
     if why_not:
-        return _refuse(name, OTHER_MEMBERSHIP, why_not)
+        return _refuse(name, Reason.OTHER_MEMBERSHIP, why_not)
     nobody = rules.nobody_leaves(observation)
     if nobody:
         return _refuse(name, *nobody)
     if name in other_names:
         return _refuse(
-            name, "other_name", "a desired node's address answers by this name: check node_basename and mode"
+            name, Reason.OTHER_NAME, "a desired node's address answers by this name: check node_basename and mode"
         )
     misspelt = _misspelt_as(observation.names_of(name), unmatched)
     if misspelt:
-        return _refuse(name, "other_name", f"the source lists {misspelt!r}, which may mean it: correct that entry")
+        return _refuse(name, Reason.OTHER_NAME, f"the source lists {misspelt!r}, which may mean it: correct that entry")
     unsteady = rules.is_unsteady(name, observation)
     if unsteady:
         return _refuse(name, *unsteady)
@@ -159,12 +164,12 @@ def _refused_alone(
         # Rules that keep a table have made sure that most of its voters run and agree.
         return None if rules.keeps_table else _refused_as_dead(name, discovery, observation)
     if not (rules.reversible if policy.prune_live is None else policy.prune_live):
-        return _refuse(name, "prune_live", "it is alive as far as the members know (policy.prune_live)")
+        return _refuse(name, Reason.PRUNE_LIVE, "it is alive as far as the members know (policy.prune_live)")
     if rules.leaves_itself and name not in observation.views:
         why = observation.unreachable.get(name)
         return _refuse(
             name,
-            "no_answer",
+            Reason.NO_ANSWER,
             f"it accepts no call ({why.reason if why else 'it was not asked'}), and dropping it from the other side "
             "would cost healthy links; it goes once the members drop it",
         )
@@ -176,7 +181,7 @@ def _not_yet(name: str, observation: Observation, policy: Policy, absence: Absen
         # Nor could a later run know of a change that got no answer.
         return _refuse(
             name,
-            "no_memory",
+            Reason.NO_MEMORY,
             absence.state_problem
             or "members of a cluster that keeps a table are removed only by runs that have a memory: give the topology "
             "a name, or name a folder for it (memory)",
@@ -192,9 +197,9 @@ def _not_yet(name: str, observation: Observation, policy: Policy, absence: Absen
             f"{counted}: this needs runs that have a memory, or a longer run (duration), with at least four "
             "discoveries; or set policy.absent_for: 0, if each answer of the source lists every node"
         )
-        return _refuse(name, "not_yet", detail)
+        return _refuse(name, Reason.NOT_YET, detail)
     since = f"missing since {absence.clock(absence.off[listed_as])}" if listed_as in absence.off else "not on the list"
-    return _refuse(name, "not_yet", f"{since}, may go from {absence.clock(missing - needed)} on: {counted}")
+    return _refuse(name, Reason.NOT_YET, f"{since}, may go from {absence.clock(missing - needed)} on: {counted}")
 
 
 def _refused_as_dead(name: str, discovery: Discovery, observation: Observation) -> Optional[Action]:
@@ -204,7 +209,7 @@ def _refused_as_dead(name: str, discovery: Discovery, observation: Observation) 
         return None
     return _refuse(
         name,
-        "no_answer",
+        Reason.NO_ANSWER,
         f"{len(answering)} of {len(discovery.nodes)} desired nodes answer, which is not a majority: too few to decide "
         "that it is dead",
     )
@@ -216,11 +221,11 @@ def _refused_together(
     observation: Observation,
     policy: Policy,
     recently_pruned: frozenset[str],
-) -> Optional[tuple[str, str]]:
+) -> Optional[tuple[Reason, str]]:
     if not candidates:
         return None
     if not discovery.nodes and not policy.allow_empty:
-        return "empty", "the discovery is complete and empty (policy.allow_empty)"
+        return Reason.EMPTY, "the discovery is complete and empty (policy.allow_empty)"
     members = undesired_members(discovery, observation) | (discovery.names & observation.members)
     in_scope = frozenset(name for name in members if policy.in_scope(*observation.names_of(name)))
     going = frozenset(candidates) | recently_pruned
@@ -228,17 +233,17 @@ def _refused_together(
     if len(going) > limit:
         within = f", {len(recently_pruned)} of them within the last {minutes(PRUNED_LATELY)}"
         lately = within if recently_pruned else ""
-        return "max_prune", f"{len(going)} would go{lately}, policy.max_prune {policy.max_prune} allows {limit}"
+        return Reason.MAX_PRUNE, f"{len(going)} would go{lately}, policy.max_prune {policy.max_prune} allows {limit}"
     table = observation.member_table
     desired = [entry for entry in table.voters if entry.name in discovery.names] if table else []
     if table and 2 * len(desired) <= len(table.voters):
-        return "too_few_desired", (
+        return Reason.TOO_FEW_DESIRED, (
             f"discovery lists {len(desired)} of the {len(table.voters)} members that vote, which is not most of them, "
             "so this may be the list of another cluster"
         )
     left = len(members - frozenset(candidates) - (observation.down - frozenset(observation.views)))
     if left < policy.min_nodes:
-        return "min_nodes", f"{left} would be left, policy.min_nodes is {policy.min_nodes}"
+        return Reason.MIN_NODES, f"{left} would be left, policy.min_nodes is {policy.min_nodes}"
     return None
 
 
@@ -275,5 +280,5 @@ def _confirmations(name: str, discoveries: Sequence[Discovery]) -> int:
     return confirmed
 
 
-def _refuse(name: str, reason: str, detail: str) -> Action:
+def _refuse(name: str, reason: Reason, detail: str) -> Action:
     return Action(REFUSE, name, reason, refused=PRUNE, detail=detail)

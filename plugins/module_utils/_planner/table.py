@@ -15,9 +15,8 @@ from typing import Iterable, Iterator, Optional, Sequence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, REFUSE, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-
-OTHER_MEMBERSHIP = "other_membership"
 
 _MOST_NAMES = 3
 _LEAVES = {
@@ -57,7 +56,9 @@ def without_links(actions: Iterable[Action], observation: Observation, rules: Ru
             yield action
         elif action.node not in refused:
             refused.add(action.node)
-            yield action._replace(kind=REFUSE, reason=OTHER_MEMBERSHIP, observer=None, refused=CONNECT, detail=detail)
+            yield action._replace(
+                kind=REFUSE, reason=Reason.OTHER_MEMBERSHIP, observer=None, refused=CONNECT, detail=detail
+            )
 
 
 def not_whole(observation: Observation, rules: Rules) -> Iterator[str]:

@@ -10,54 +10,41 @@ from typing import Optional
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, PARTIAL, READY, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 
-DISCOVERY_FAILED = "discovery_failed"
-NO_NODE_ANSWERS = "no_node_answers"
-EMPTY = "empty"
-PARTITIONED = "partitioned"
-NO_QUORUM = "no_quorum"
-SPLIT = "split"
-CHANGING = "changing"
-NOT_WHOLE = "not_whole"
-WHOLE = "whole"
-
-VERDICTS = (DISCOVERY_FAILED, NO_NODE_ANSWERS, EMPTY, PARTITIONED, NO_QUORUM, SPLIT, CHANGING, NOT_WHOLE, WHOLE)
-"""In their order: the first one that holds is the verdict."""
-_CHANGING = ("awaiting_start", "changing", "unknown")
+_CHANGING = (Reason.AWAITING_START, Reason.CHANGING, Reason.UNKNOWN)
 """Reasons of refusals that end once a change under way has come to its end."""
-UNTOLD = (DISCOVERY_FAILED, NO_NODE_ANSWERS)
-"""The verdicts of runs that could not find out the state of the cluster."""
 
 
 def verdicts(
     discovery: Optional[Discovery], observation: Observation, plan: Optional[Plan], under_way: bool = False
-) -> tuple[str, ...]:
-    """All verdicts that hold, in the order of ``VERDICTS``; empty if the run ended before it saw the cluster.
+) -> tuple[Verdict, ...]:
+    """All verdicts that hold, in the order of ``Verdict``; empty if the run ended before it saw the cluster.
 
     :param plan: what is outstanding after the run; None if none was made.
     :param under_way: whether an action of the run is pending, or its outcome is unknown.
     """
     if discovery and discovery.status == FAILED:
-        return (DISCOVERY_FAILED,)
+        return (Verdict.DISCOVERY_FAILED,)
     if not discovery or not plan:
         return ()
     answered = bool(observation.views)
     holds = {
-        NO_NODE_ANSWERS: bool(observation.unreachable) and not answered,
-        EMPTY: not discovery.nodes,
-        PARTITIONED: answered and _is_partitioned(observation, plan),
-        NO_QUORUM: answered and _lacks_quorum(observation),
-        SPLIT: answered and _is_split(discovery, plan),
-        CHANGING: under_way or any(action.reason in _CHANGING for action in plan.refusals),
-        NOT_WHOLE: not plan.converged or _lacks(discovery, observation),
+        Verdict.NO_NODE_ANSWERS: bool(observation.unreachable) and not answered,
+        Verdict.EMPTY: not discovery.nodes,
+        Verdict.PARTITIONED: answered and _is_partitioned(observation, plan),
+        Verdict.NO_QUORUM: answered and _lacks_quorum(observation),
+        Verdict.SPLIT: answered and _is_split(discovery, plan),
+        Verdict.CHANGING: under_way or any(action.reason in _CHANGING for action in plan.refusals),
+        Verdict.NOT_WHOLE: not plan.converged or _lacks(discovery, observation),
     }
-    return tuple(word for word in VERDICTS if holds.get(word)) or (WHOLE,)
+    return tuple(word for word in Verdict if holds.get(word)) or (Verdict.WHOLE,)
 
 
 def _is_partitioned(observation: Observation, plan: Plan) -> bool:
     """Whether members of one cluster disagree on who is in it: by their own report, or by their lists."""
     return any(table.partitions for table in observation.tables.values()) or any(
-        action.reason == PARTITIONED for action in plan.refusals
+        action.reason == Reason.PARTITIONED for action in plan.refusals
     )
 
 

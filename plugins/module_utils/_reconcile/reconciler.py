@@ -23,6 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Outcome, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
     LONGEST_WAIT,
     pause_until_fresh,
@@ -305,7 +306,9 @@ class Reconciler:
         gets a second try; a node that had to leave first gets none. After that some peer refuses it, and each try would
         cost the others their links to it."""
         actions = (
-            action._replace(kind=REFUSE, refused=CONNECT, reason="unsteady", observer=None, detail=_CONNECTED_IN_VAIN)
+            action._replace(
+                kind=REFUSE, refused=CONNECT, reason=Reason.UNSTEADY, observer=None, detail=_CONNECTED_IN_VAIN
+            )
             if action.kind == CONNECT and self._stages.connected.times(action.node) >= (1 if action.rejoin else 2)
             else action
             for action in todo.actions
@@ -338,10 +341,10 @@ def _has_unknown(outcomes: Mapping[Action, Outcome]) -> bool:
 
 
 def _is_unconfirmed(seen: Plan) -> bool:
-    return any(action.reason == "unconfirmed" for action in seen.refusals)
+    return any(action.reason == Reason.UNCONFIRMED for action in seen.refusals)
 
 
 def _is_settled(seen: Plan) -> bool:
     """Whether waiting cannot improve the plan: no links are missing inside an island, and all members agree. Separate
     islands don't count, since time alone does not join them."""
-    return not any(action.rejoin or action.reason in ("unsteady", "partitioned") for action in seen.actions)
+    return not any(action.rejoin or action.reason in (Reason.UNSTEADY, Reason.PARTITIONED) for action in seen.actions)

@@ -135,7 +135,7 @@ class Events:
     def _refusals(self) -> Iterator[MemberEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             if action.refused == PRUNE:
-                yield MemberEvent("prune_refused", action.node, action.reason)
+                yield MemberEvent("prune_refused", action.node, action.reason.value)
 
 
 def joined(before: Islands, after: Islands) -> frozenset[str]:

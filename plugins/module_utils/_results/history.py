@@ -10,6 +10,7 @@ from collections import deque
 from typing import Any, Callable, Mapping, Optional, Sequence, Tuple, cast
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import (
     Link,
     MembershipResult,
@@ -151,7 +152,7 @@ class History:
         if event["reason"] not in COME_AND_GO:
             return True
         # A source of samples concerns all its nodes, so this is emitted once for all of them.
-        about = event["node"] if event["reason"] != "samples" else event["reason"]
+        about = event["node"] if event["reason"] != Reason.SAMPLES else event["reason"]
         is_news = not self._lately_emitted.times(about)
         if is_news:
             self._lately_emitted.add([about])

@@ -24,6 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
     Action,
     Plan,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Story, StoryLine
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import nearest
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import few, natural
@@ -192,7 +193,7 @@ def _planned(name: str, actions: Sequence[Action]) -> str:
 def _advice(listed: bool, why: Optional[Unreachable], actions: Sequence[Action], phases: Sequence[Phase]) -> Advice:
     failed = _failed(why, phases)
     # That it gives no answer is a reason, or else it follows from one, as with a member that has to be started.
-    if listed and failed and any(action.refused == CONNECT and action.reason != "no_answer" for action in actions):
+    if listed and failed and any(action.refused == CONNECT and action.reason != Reason.NO_ANSWER for action in actions):
         return "see what the plan says", REFUSED
     if listed and failed:
         return failed.advice, failed.guide

@@ -15,6 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Pending
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, PRUNE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import (
     Change,
     Diff,
@@ -29,7 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
     TableSeen,
     VerdictEvent,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import NOT_WHOLE, verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Events
@@ -47,7 +48,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base impor
 SUMMARY_ABOVE = 50
 """Above this number of views, only those that differ from the whole cluster are returned, unless ``full`` is set."""
 
-COME_AND_GO = ("not_yet", "samples")
+COME_AND_GO = (Reason.NOT_YET, Reason.SAMPLES)
 """Reasons of refusals that come and go with the answers of a source."""
 
 _NOT_ASKED = Discovery.failed(["the source was not asked"])
@@ -236,7 +237,7 @@ class RunRecord:
         """The result of ``membership_info``: the current state, and the plan that would heal it."""
         plan = self._plan or Plan()
         actions: list[PlannedAction] = [
-            {"action": action.kind, "node": action.node, "observer": action.observer, "reason": action.reason}
+            {"action": action.kind, "node": action.node, "observer": action.observer, "reason": action.reason.value}
             for action in (self.planned or Plan()).actions
         ]
         return {
@@ -291,7 +292,7 @@ class RunRecord:
     @property
     def verdicts(self) -> Sequence[str]:
         """All verdicts that hold, the one that counts first; none if the run ended before its source answered."""
-        return verdicts(self._discovery, self._observation, self._plan, self._under_way)
+        return [one.value for one in verdicts(self._discovery, self._observation, self._plan, self._under_way)]
 
     @property
     def _verdict(self) -> Optional[str]:
@@ -302,7 +303,7 @@ class RunRecord:
         """The verdict, None where it comes and goes with the answers of the source, and would be told each time."""
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         comes_and_goes = outstanding and all(action.reason in COME_AND_GO for action in outstanding)
-        return None if comes_and_goes and self._verdict == NOT_WHOLE else self._verdict
+        return None if comes_and_goes and self._verdict == Verdict.NOT_WHOLE else self._verdict
 
     def _changes_of_verdict(self) -> Iterator[RunEvent]:
         before, after = self._verdict_before, self._settled_verdict
@@ -331,7 +332,8 @@ class RunRecord:
             "views": self._views(),
             "islands": [list(island) for island in plan.islands],
             "refused": [
-                {"node": action.node, "action": action.refused, "reason": action.reason} for action in plan.refusals
+                {"node": action.node, "action": action.refused, "reason": action.reason.value}
+                for action in plan.refusals
             ],
             "unreachable_nodes": self._unreachable(),
             "timings": {

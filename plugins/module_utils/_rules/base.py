@@ -31,6 +31,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
     Plan,
     Stage,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 
 _MOST_NAMED = 3
 BY_LINK = frozenset(CALLS)
@@ -40,7 +41,7 @@ BY_LINK = frozenset(CALLS)
 class Obstacle(NamedTuple):
     """Why an action is not done: ``reason`` is one word, ``detail`` explains it to people."""
 
-    reason: str
+    reason: Reason
     detail: str
 
 
@@ -66,7 +67,7 @@ def last_copy(only: Iterable[str], accept_loss: Iterable[str]) -> Optional[Obsta
         return None
     more = f" and {len(lost) - _MOST_NAMED} more" if len(lost) > _MOST_NAMED else ""
     return Obstacle(
-        "last_copy",
+        Reason.LAST_COPY,
         f"nobody else has {', '.join(lost[:_MOST_NAMED])}{more}, or too few do: bring it back, or name in "
         "policy.accept_loss what may be lost",
     )
@@ -121,7 +122,9 @@ class Rules:
         if not reported_by:
             return None
         is_busy = observation.views[reported_by].busy
-        return Obstacle("unsteady", busy(reported_by) if is_busy else f"{reported_by} lists it as neither in nor out")
+        return Obstacle(
+            Reason.UNSTEADY, busy(reported_by) if is_busy else f"{reported_by} lists it as neither in nor out"
+        )
 
     def _refused_as_unsteady(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
         """A connect would change nothing about a node that is neither in nor out."""
@@ -136,13 +139,13 @@ class Rules:
         :param going: all members that the plan removes.
         """
         if self.leaves_itself and name in observation.alive:
-            yield Action(PRUNE, name, "not_desired", name, detail=detail)
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, name, detail=detail)
             return
         listing = [one for one, view in sorted(observation.views.items()) if name in view.peers and one != name]
         # A member that is removed too is an observer only if there is no other one.
         observers = [one for one in listing if one not in going] or listing
         for observer in _one_of_each_island(observers, observation) if self.spreads else observers:
-            yield Action(PRUNE, name, "not_desired", observer, detail=detail)
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, observer, detail=detail)
 
     def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
         """The prunes and connects among the actions, one kind a stage. Prunes go first: right after a connect they
@@ -185,7 +188,7 @@ def _as_linked(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> Vi
     return replace(view, peers=peers | down, synced=None if view.synced is None else peers, down=down)
 
 
-def refused(node: str, reason: str, detail: str) -> Action:
+def refused(node: str, reason: Reason, detail: str) -> Action:
     """The refusal of a connect."""
     return Action(REFUSE, node, reason, refused=CONNECT, detail=detail)
 

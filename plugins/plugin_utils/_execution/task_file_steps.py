@@ -154,7 +154,7 @@ class _Logged(Tasks):
             "observer_address": self._addresses.get(action.observer or ""),
             "node": action.node,
             "node_address": self._addresses.get(action.node),
-            "reason": action.reason,
+            "reason": action.reason.value,
             "detail": action.detail,
         }
 

@@ -10,7 +10,7 @@ from collections.abc import Collection, Sequence
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner import verdict
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import STATE_UNKNOWN, Verdict
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, by_name
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import TableLine, nodes_of
@@ -37,9 +37,9 @@ def code_of(reading: TopologyReading, allow: Collection[str] = ()) -> int:
         return UNTOLD
     if reading.verdict in allow:
         return OK
-    if reading.verdict in verdict.UNTOLD or (reading.failure and not reading.failed_on):
+    if reading.verdict in STATE_UNKNOWN or (reading.failure and not reading.failed_on):
         return UNTOLD
-    return OK if reading.verdict == verdict.WHOLE else NOT_WHOLE
+    return OK if reading.verdict == Verdict.WHOLE else NOT_WHOLE
 
 
 def line_of(reading: TopologyReading) -> str:

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from time import strptime
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
     ActionRow,
     TopologyReading,

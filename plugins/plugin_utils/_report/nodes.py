@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import graph
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped, readable
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import ONE_END, TopologyReading
@@ -17,7 +18,11 @@ _MOST_LISTED = 14
 """Islands of more nodes are folded, and those of their nodes that have a remark are listed."""
 _MOST_PARTNERS = 12
 _MOST_REMARKED = 200
-_KEPT = {"not_ready": "not ready", "terminating": "stopping", "out_of_scope": "outside the scope, so it is left alone"}
+_KEPT: dict[str, str] = {
+    Reason.NOT_READY: "not ready",
+    Reason.TERMINATING: "stopping",
+    Reason.OUT_OF_SCOPE: "outside the scope, so it is left alone",
+}
 
 
 class NodeRow(NamedTuple):

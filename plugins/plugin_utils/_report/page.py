@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from urllib.parse import quote
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import WHOLE
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Verdict
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, by_name
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.section import section
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
@@ -44,7 +44,7 @@ def page(
     :param commands: the command that converges a topology, by its name, where there is one.
     """
     ranked = worst_first(readings)
-    level = min((status_of(reading) for reading in ranked), default=STATUSES[WHOLE]).level
+    level = min((status_of(reading) for reading in ranked), default=STATUSES[Verdict.WHOLE]).level
     return rendered(
         "page.html.j2",
         title=title,
@@ -79,5 +79,5 @@ def _headline(readings: Sequence[TopologyReading]) -> Status:
     """The status of several topologies together."""
     troubled = [status for status in map(status_of, readings) if status.level in (BAD, WARN)]
     if not troubled:
-        return STATUSES[WHOLE]._replace(label=f"all {len(readings)} topologies are well")
+        return STATUSES[Verdict.WHOLE]._replace(label=f"all {len(readings)} topologies are well")
     return Status(0, min(troubled).level, f"{len(troubled)} of {len(readings):,} topologies need a look")

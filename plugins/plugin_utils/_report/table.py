@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import NO_NODE_ANSWERS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped, readable
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
@@ -64,7 +64,7 @@ def nodes_of(reading: TopologyReading) -> tuple[int, int] | None:
 
 def _details(reading: TopologyReading, would: bool) -> Iterator[str]:
     """What was done and what is wrong, a line for each cause."""
-    if reading.failure and not (reading.verdict == NO_NODE_ANSWERS and reading.unreachable):
+    if reading.failure and not (reading.verdict == Verdict.NO_NODE_ANSWERS and reading.unreachable):
         yield clipped("; ".join(reading.failure.splitlines()), _LONGEST)
     for word, done in (("connect", reading.connected), ("prune", reading.pruned)):
         if done:
@@ -90,7 +90,7 @@ def _details(reading: TopologyReading, would: bool) -> Iterator[str]:
 
 def _is_told(row: ActionRow, reading: TopologyReading) -> bool:
     """Whether the reason is that the node gives no answer, which is told with its cause."""
-    return row.reason == "no_answer" and row.action == "connect" and row.node in reading.unreachable
+    return row.reason == Reason.NO_ANSWER and row.action == "connect" and row.node in reading.unreachable
 
 
 def _reasons(reading: TopologyReading) -> Iterator[str]:

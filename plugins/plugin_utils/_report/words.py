@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sized
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner import verdict
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import STATE_UNKNOWN, Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading
 
@@ -26,16 +26,16 @@ class Status(NamedTuple):
 
 HOST_UNREACHABLE = Status(0, BAD, "unreachable for Ansible")
 RUN_FAILED = Status(3, BAD, "run failed")
-STATUSES = {
-    verdict.DISCOVERY_FAILED: Status(1, BAD, "discovery failed"),
-    verdict.NO_NODE_ANSWERS: Status(2, BAD, "no node answers"),
-    verdict.EMPTY: Status(4, WARN, "empty"),
-    verdict.PARTITIONED: Status(5, BAD, "partitioned"),
-    verdict.NO_QUORUM: Status(6, BAD, "no quorum"),
-    verdict.SPLIT: Status(7, BAD, "split"),
-    verdict.CHANGING: Status(8, NOTICE, "changing"),
-    verdict.NOT_WHOLE: Status(9, WARN, "not whole"),
-    verdict.WHOLE: Status(10, GOOD, "whole"),
+STATUSES: dict[str, Status] = {
+    Verdict.DISCOVERY_FAILED: Status(1, BAD, "discovery failed"),
+    Verdict.NO_NODE_ANSWERS: Status(2, BAD, "no node answers"),
+    Verdict.EMPTY: Status(4, WARN, "empty"),
+    Verdict.PARTITIONED: Status(5, BAD, "partitioned"),
+    Verdict.NO_QUORUM: Status(6, BAD, "no quorum"),
+    Verdict.SPLIT: Status(7, BAD, "split"),
+    Verdict.CHANGING: Status(8, NOTICE, "changing"),
+    Verdict.NOT_WHOLE: Status(9, WARN, "not whole"),
+    Verdict.WHOLE: Status(10, GOOD, "whole"),
 }
 """The status of each verdict."""
 
@@ -45,7 +45,7 @@ def status_of(reading: TopologyReading) -> Status:
     if reading.host_unreachable:
         return HOST_UNREACHABLE
     status = STATUSES.get(reading.verdict, RUN_FAILED)
-    if reading.failure and reading.verdict not in verdict.UNTOLD and not reading.failed_on:
+    if reading.failure and reading.verdict not in STATE_UNKNOWN and not reading.failed_on:
         return status._replace(rank=RUN_FAILED.rank, level=BAD)
     return status
 
@@ -55,11 +55,11 @@ def sentence_of(reading: TopologyReading) -> str:
     status = status_of(reading)
     if status == HOST_UNREACHABLE:
         return f"Ansible could not reach the host that works on this topology, so nothing is known: {reading.failure}"
-    if not reading.was_read and (reading.failure or status in (STATUSES[verdict.DISCOVERY_FAILED], RUN_FAILED)):
+    if not reading.was_read and (reading.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)):
         return f"Nothing is known of the cluster: {reading.failure or '; '.join(reading.reasons)}"
-    if status == STATUSES[verdict.NO_NODE_ANSWERS]:
+    if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
         return f"{count(reading.desired, 'desired node')}, and none of them gave an answer{_causes(reading)}."
-    if status == STATUSES[verdict.EMPTY]:
+    if status == STATUSES[Verdict.EMPTY]:
         known = f"{count(reading.members, 'member')} known" if reading.members else "there was no node to ask"
         return f"The source lists no node; {known}."
     parts = [_shape(reading)]
@@ -96,50 +96,50 @@ def count(things: Sized | int, singular: str) -> str:
     return f"{number:,} {singular}{'' if number == 1 else 's'}"
 
 
-REASONS = {
-    "protected": "policy.protect names it",
-    "paused": "nothing is changed for a time",
-    "awaiting_start": "it is on the list of the members, and has to be started",
-    "changing": "one change is made after the other, and another one comes first",
-    "claimed": "another topology lists it",
-    "data": "it has data of its own, which joining would delete",
-    "drain": "it runs, and policy.drain does not let it hand over",
-    "empty": "the source lists no node, which may be an error of the source",
-    "island": "its island is joined to the largest one",
-    "last_copy": "nobody else has some of its data, which would be lost",
-    "max_prune": "too many nodes would go at once, so none goes",
-    "min_nodes": "too few members would be left, so none goes",
-    "min_tolerance": "too few more members could fail without it",
-    "missing": "the link is missing",
-    "no_answer": "it accepts no call, or no member answers that could do it",
-    "no_memory": "members of such a cluster are removed only by runs that have a memory",
-    "no_quorum": "most voters do not agree, or would not without it",
-    "no_scope": "policy.scope does not say which nodes may be pruned",
-    "not_desired": "discovery does not list it",
-    "not_ready": "discovery lists it as not ready",
-    "other_cluster": "it is a member of another cluster",
-    "other_membership": "the members keep a member table, so a link does not decide who is a member",
-    "other_version": "it has another series of the software than the cluster",
-    "other_name": "discovery lists this node by another name",
-    "out_of_scope": "it is outside the scope of this topology",
-    "partial": "the discovery is partial, so its absence proves nothing",
-    "partitioned": "members of one cluster disagree on who is in it and runs, so no node joins or goes",
-    "prune_live": "it runs, so the source may lack it; policy.prune_live allows to prune it all the same",
-    "prune_off": "policy.prune is false",
-    "rejoin": "it leaves and rejoins, since no link can be added alone",
-    "split": "it is in another cluster, and joining would delete its data",
-    "terminating": "it is stopping",
-    "too_few_desired": "the source lists less than most of the voters",
-    "unauthoritative": "the strategy cannot list every node",
-    "samples": "the source answers with samples of its list, which do not prove that a node is gone",
-    "not_yet": "it has not been missing for long enough (policy.absent_for)",
-    "still_running": "the source does not list it, but its pod runs or waits to start",
-    "unidentified": "it may be a desired node that gives no answer",
-    "unknown": "an earlier change may still be carried out",
-    "unseen": "another node that the source lists gives no answer, and may be the cluster to join",
-    "unstarted": "it was added and has never started",
-    "unconfirmed": "further discoveries have to confirm it; a converging run makes them",
-    "unsteady": "links keep missing, or a member is neither in nor out: look for members that refuse each other",
+REASONS: dict[str, str] = {
+    Reason.PROTECTED: "policy.protect names it",
+    Reason.PAUSED: "nothing is changed for a time",
+    Reason.AWAITING_START: "it is on the list of the members, and has to be started",
+    Reason.CHANGING: "one change is made after the other, and another one comes first",
+    Reason.CLAIMED: "another topology lists it",
+    Reason.DATA: "it has data of its own, which joining would delete",
+    Reason.DRAIN: "it runs, and policy.drain does not let it hand over",
+    Reason.EMPTY: "the source lists no node, which may be an error of the source",
+    Reason.ISLAND: "its island is joined to the largest one",
+    Reason.LAST_COPY: "nobody else has some of its data, which would be lost",
+    Reason.MAX_PRUNE: "too many nodes would go at once, so none goes",
+    Reason.MIN_NODES: "too few members would be left, so none goes",
+    Reason.MIN_TOLERANCE: "too few more members could fail without it",
+    Reason.MISSING: "the link is missing",
+    Reason.NO_ANSWER: "it accepts no call, or no member answers that could do it",
+    Reason.NO_MEMORY: "members of such a cluster are removed only by runs that have a memory",
+    Reason.NO_QUORUM: "most voters do not agree, or would not without it",
+    Reason.NO_SCOPE: "policy.scope does not say which nodes may be pruned",
+    Reason.NOT_DESIRED: "discovery does not list it",
+    Reason.NOT_READY: "discovery lists it as not ready",
+    Reason.OTHER_CLUSTER: "it is a member of another cluster",
+    Reason.OTHER_MEMBERSHIP: "the members keep a member table, so a link does not decide who is a member",
+    Reason.OTHER_VERSION: "it has another series of the software than the cluster",
+    Reason.OTHER_NAME: "discovery lists this node by another name",
+    Reason.OUT_OF_SCOPE: "it is outside the scope of this topology",
+    Reason.PARTIAL: "the discovery is partial, so its absence proves nothing",
+    Reason.PARTITIONED: "members of one cluster disagree on who is in it and runs, so no node joins or goes",
+    Reason.PRUNE_LIVE: "it runs, so the source may lack it; policy.prune_live allows to prune it all the same",
+    Reason.PRUNE_OFF: "policy.prune is false",
+    Reason.REJOIN: "it leaves and rejoins, since no link can be added alone",
+    Reason.SPLIT: "it is in another cluster, and joining would delete its data",
+    Reason.TERMINATING: "it is stopping",
+    Reason.TOO_FEW_DESIRED: "the source lists less than most of the voters",
+    Reason.UNAUTHORITATIVE: "the strategy cannot list every node",
+    Reason.SAMPLES: "the source answers with samples of its list, which do not prove that a node is gone",
+    Reason.NOT_YET: "it has not been missing for long enough (policy.absent_for)",
+    Reason.STILL_RUNNING: "the source does not list it, but its pod runs or waits to start",
+    Reason.UNIDENTIFIED: "it may be a desired node that gives no answer",
+    Reason.UNKNOWN: "an earlier change may still be carried out",
+    Reason.UNSEEN: "another node that the source lists gives no answer, and may be the cluster to join",
+    Reason.UNSTARTED: "it was added and has never started",
+    Reason.UNCONFIRMED: "further discoveries have to confirm it; a converging run makes them",
+    Reason.UNSTEADY: "links keep missing, or a member is neither in nor out: look for members that refuse each other",
 }
 """Explanations of the reasons in plans and refusals."""
 

@@ -7,22 +7,17 @@ messages that the guides explain are those that are printed."""
 from __future__ import annotations
 
 import ast
-import importlib
 import re
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import REASONS
 
 ROOT = Path(__file__).parents[3]
 GUIDES = ROOT / "docs" / "docsite" / "rst"
 PAGE = GUIDES / "messages.rst"
-CORE = "ansible_collections.selfheal.cluster.plugins.module_utils"
-PLACES = {"Action": 2, "Obstacle": 0, "_refuse": 1, "refused": 1}
-"""Which argument of a call is a reason."""
 OF_OTHERS = (
     "Specified inventory, host pattern and/or --limit leaves us with no hosts to target",
     "couldn't resolve module/action 'selfheal.cluster.…'",
@@ -42,35 +37,12 @@ def explained(heading: str) -> set[str]:
     return set(re.findall(r"^   \* - ``(\w+)``$", section, flags=re.MULTILINE))
 
 
-def reasons() -> set[str]:
-    """The reasons in the source of the planner and of the rules."""
-    found = set()
-    for room in ("_planner", "_rules"):
-        for file in sorted((ROOT / "plugins" / "module_utils" / room).rglob("[!_]*.py")):
-            module = importlib.import_module(".".join((CORE, *file.with_suffix("").parts[file.parts.index(room) :])))
-            for node in _reason_nodes(ast.parse(file.read_text())):
-                value = node.value if isinstance(node, ast.Constant) else getattr(module, ast.unparse(node), None)
-                found |= {value} if isinstance(value, str) else set()
-    return found
-
-
-def _reason_nodes(tree: ast.AST) -> Iterator[ast.expr]:
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Call):
-            place = PLACES.get(ast.unparse(node.func))
-            yield from node.args[place : place + 1] if place is not None else ()
-            yield from (keyword.value for keyword in node.keywords if keyword.arg == "reason")
-        elif isinstance(node, ast.Return) and node.value:
-            returned = [part for part in ast.walk(node.value) if isinstance(part, ast.Tuple)]
-            yield from (pair.elts[0] for pair in returned if len(pair.elts) == 2)
-
-
 @pytest.mark.parametrize(
     ("headings", "words"),
     [
-        (["Verdicts"], set(VERDICTS)),
+        (["Verdicts"], set(Verdict)),
         (["The status of a discovery"], {COMPLETE, PARTIAL, FAILED}),
-        (["Refused", "Kept", "Done or planned"], reasons()),
+        (["Refused", "Kept", "Done or planned"], set(Reason)),
     ],
 )
 def test_each_word_is_explained_and_no_other(headings: list[str], words: set[str]) -> None:
@@ -78,8 +50,7 @@ def test_each_word_is_explained_and_no_other(headings: list[str], words: set[str
 
 
 def test_the_table_and_the_status_page_explain_the_same_reasons() -> None:
-    assert set(REASONS) == reasons()
-    assert {"unconfirmed", "max_prune", "terminating", "other_membership", "unsteady", "split"} < reasons()
+    assert set(REASONS) == set(Reason)
 
 
 def messages_in(page: Path) -> set[str]:

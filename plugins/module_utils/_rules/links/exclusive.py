@@ -12,6 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import REJOINED_LATELY, minutes
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, busy, refused
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import (
     MeshIsland,
@@ -39,14 +40,16 @@ class Exclusive(Transitive):
             obstacle = _obstacle(island, views)
             for node in island.rejoining:
                 if obstacle:
-                    yield refused(node, "unsteady", obstacle)
+                    yield refused(node, Reason.UNSTEADY, obstacle)
                 else:
                     detail = "it lacks links and no link can be added alone, so it leaves and rejoins"
-                    yield Action(CONNECT, node, "rejoin", hub, detail=detail, rejoin=True)
+                    yield Action(CONNECT, node, Reason.REJOIN, hub, detail=detail, rejoin=True)
 
     def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
         if lacking:
-            yield refused(node, "unsteady", f"not listed by {', '.join(lacking)}, and it accepts no call to rejoin")
+            yield refused(
+                node, Reason.UNSTEADY, f"not listed by {', '.join(lacking)}, and it accepts no call to rejoin"
+            )
 
 
 def _obstacle(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:

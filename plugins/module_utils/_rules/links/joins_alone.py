@@ -16,6 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import TERMINATING, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import DISAGREE, Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, Rules, last_copy, refused
 
 Part = Sequence[str]
@@ -40,7 +41,7 @@ class JoinsAlone(Rules):
     def nobody_leaves(self, observation: Observation) -> Optional[Obstacle]:
         if not observation.disagreement:
             return None
-        return Obstacle("partitioned", f"no node is removed as long as {observation.disagreement}")
+        return Obstacle(Reason.PARTITIONED, f"no node is removed as long as {observation.disagreement}")
 
     def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """A member list is either complete or missing, but a member may have what nobody else has."""
@@ -96,9 +97,9 @@ class _Joins:
             is_elsewhere = self._parted.keys().isdisjoint(part)
             for node in filter(self._may_join, part):
                 if node in self._parted:
-                    yield refused(node, "partitioned", f"it and {self._parted[node]} {DISAGREE}: {_MEND}")
+                    yield refused(node, Reason.PARTITIONED, f"it and {self._parted[node]} {DISAGREE}: {_MEND}")
                 elif is_elsewhere:
-                    yield refused(node, "partitioned", f"no node joins as long as {self._disagreement}")
+                    yield refused(node, Reason.PARTITIONED, f"no node joins as long as {self._disagreement}")
 
     def _is_blank(self, part: Part) -> bool:
         return len(part) == 1 and not self._views[part[0]].peers and not self._views[part[0]].holds
@@ -117,7 +118,7 @@ class _Joins:
     def _inside(self, main: Part) -> Iterator[Action]:
         missing = missing_links(self._views, [node for node in main if self._may_join(node)])
         for node in cover(missing):
-            yield refused(node, "unsteady", f"it and {min(missing[node])} do not both list the other")
+            yield refused(node, Reason.UNSTEADY, f"it and {min(missing[node])} do not both list the other")
 
     def _into(self, main: Part) -> Iterator[Action]:
         hub = next(filter(self._may_join, main), None)
@@ -127,32 +128,37 @@ class _Joins:
                 if obstacle:
                     yield refused(node, *obstacle)
                 else:
-                    yield Action(CONNECT, node, "missing", hub, detail=f"{hub} does not list it as running")
+                    yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list it as running")
 
-    def _obstacle(self, main: Part, hub: Optional[str]) -> Optional[tuple[str, str]]:
+    def _obstacle(self, main: Part, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
         """Why no node may join that island now, as a reason and its detail."""
         if not hub:
-            return "no_answer", f"no member of the island of {main[0]} is ready and accepts a call"
+            return Reason.NO_ANSWER, f"no member of the island of {main[0]} is ready and accepts a call"
         if not self._settled:
             unseen = [n.name for n in self._discovery.nodes if n.state != TERMINATING and n.name not in self._views]
-            return ("unseen", f"{min(unseen)} does not answer, and may be the cluster to join") if unseen else None
+            return (Reason.UNSEEN, f"{min(unseen)} does not answer, and may be the cluster to join") if unseen else None
         known = frozenset().union(*(self._views[node].peers for node in main if node in self._views))
         lost = (known & self._staying) - frozenset(main) - frozenset(self._blank)
         if len(lost) >= len(main):
-            return "split", f"{len(main)} members run as far as {hub} knows, and {len(lost)} are down: not most of them"
+            return (
+                Reason.SPLIT,
+                f"{len(main)} members run as far as {hub} knows, and {len(lost)} are down: not most of them",
+            )
         return None
 
     def _apart(self, node: str) -> Action:
         """Why a node of another island stays there."""
         view = self._views[node]
         if not view.peers:
-            return refused(node, "data", f"it has data that joining would delete: {_first_of(view.holds)}")
-        return refused(node, "split", f"it is in another cluster, with {_first_of(view.peers)}: islands are not merged")
+            return refused(node, Reason.DATA, f"it has data that joining would delete: {_first_of(view.holds)}")
+        return refused(
+            node, Reason.SPLIT, f"it is in another cluster, with {_first_of(view.peers)}: islands are not merged"
+        )
 
     def _without_main(self, node: str) -> Action:
         largest = [part for part in self._settled if len(part) == len(self._settled[0])]
         tied = " and that of ".join(part[0] for part in largest)
-        return refused(node, "split", f"the island of {tied} are of one size, so none of them is the one to join")
+        return refused(node, Reason.SPLIT, f"the island of {tied} are of one size, so none of them is the one to join")
 
     def _absent(self, main: Optional[Part]) -> Iterator[Action]:
         """Refuse nodes that take no call, since they cannot be made to join. A node that the members still list comes
@@ -160,9 +166,9 @@ class _Joins:
         for node in sorted(self._wanted - self._views.keys()):
             lacking = [name for name in main or () if name in self._views and node not in self._views[name].peers]
             if lacking:
-                yield refused(node, "no_answer", f"{lacking[0]} does not list it, and it accepts no call to join")
+                yield refused(node, Reason.NO_ANSWER, f"{lacking[0]} does not list it, and it accepts no call to join")
             elif not main:
-                yield refused(node, "no_answer", "it accepts no call to join")
+                yield refused(node, Reason.NO_ANSWER, "it accepts no call to join")
 
 
 def _first_of(names: frozenset[str]) -> str:

@@ -12,6 +12,7 @@ from typing import Iterable, Iterator, Mapping, Sequence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules, refused
 
 NOBODY_ANSWERS = "no member answers that could connect it"
@@ -28,7 +29,7 @@ class Pairwise(Rules):
         yield from pairs(answering, observation.views)
         for node in sorted(wanted - frozenset(observation.views)):
             if not answering:
-                yield refused(node, "no_answer", NOBODY_ANSWERS)
+                yield refused(node, Reason.NO_ANSWER, NOBODY_ANSWERS)
             observers = [name for name in answering if node not in observation.views[name].linked]
             yield from reach_out(node, observers, observation)
 
@@ -56,7 +57,7 @@ def reach_out(node: str, observers: Sequence[str], observation: Observation) -> 
     silence."""
     why = observation.unreachable.get(node)
     if why and why.silent and observers:
-        yield refused(node, "no_answer", why.reason)
+        yield refused(node, Reason.NO_ANSWER, why.reason)
         return
     for observer in observers:
         yield _missing(node, observer, observation.views[observer])
@@ -64,7 +65,7 @@ def reach_out(node: str, observers: Sequence[str], observation: Observation) -> 
 
 def _missing(node: str, observer: str, view: View) -> Action:
     detail = f"{observer} reports it unreachable" if node in view.down else f"{observer} does not list it"
-    return Action(CONNECT, node, "missing", observer, detail=detail)
+    return Action(CONNECT, node, Reason.MISSING, observer, detail=detail)
 
 
 def _missing_all(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:

@@ -11,6 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules, refused
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import (
     NOBODY_ANSWERS,
@@ -63,7 +64,7 @@ class Transitive(Rules):
             return
         yield from reach_out(node, [hub] if hub else [], observation)
         if not hub:
-            yield refused(node, "no_answer", NOBODY_ANSWERS)
+            yield refused(node, Reason.NO_ANSWER, NOBODY_ANSWERS)
 
     def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
         yield from reach_out(node, lacking, observation)
@@ -84,4 +85,4 @@ class MeshIsland:
 
 def merges(found: Sequence[MeshIsland], hub: Optional[str]) -> Iterator[Action]:
     for island in found[1:]:
-        yield Action(CONNECT, island.sound[0], "island", hub, detail=f"{hub} is in another island")
+        yield Action(CONNECT, island.sound[0], Reason.ISLAND, hub, detail=f"{hub} is in another island")

@@ -15,6 +15,7 @@ from typing import Iterator, Optional
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import (
     Obstacle,
     last_copy,
@@ -57,7 +58,7 @@ class HoldsData(Table):
             if obstacle:
                 yield refused(name, *obstacle)
             else:
-                yield Action(CONNECT, name, "missing", asked(table, name), detail="it has no copy of some queues")
+                yield Action(CONNECT, name, Reason.MISSING, asked(table, name), detail="it has no copy of some queues")
 
     def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
         return self._is_last(name, observation) or super().is_unsteady(name, observation)
@@ -73,13 +74,13 @@ class HoldsData(Table):
 
     def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         if action.observer not in observation.views:
-            return Obstacle("changing", f"{action.observer}, which was to do it, gives no answer any more")
+            return Obstacle(Reason.CHANGING, f"{action.observer}, which was to do it, gives no answer any more")
         if action.kind != CONNECT:
             return super()._held_back(action, observation)
         view, table = observation.views.get(action.node), observation.member_table
         lacks_copies = table and action.node in table.lacking
         if not view or view.holds or (view.peers and not lacks_copies):
-            return Obstacle("changing", "by now it gives no answer, has data, or is in a cluster")
+            return Obstacle(Reason.CHANGING, "by now it gives no answer, has data, or is in a cluster")
         return self.nobody_leaves(observation)
 
 
@@ -89,12 +90,12 @@ def _obstacle(node: str, discovery: Discovery, observation: Observation) -> Opti
     if not table:
         return None
     if node in table.strangers:
-        return Obstacle("other_version", table.strangers[node])
+        return Obstacle(Reason.OTHER_VERSION, table.strangers[node])
     if len(table.entries) > 1:
         return None
     unseen = [one.name for one in discovery.nodes if one.name not in observation.views]
     if unseen:
-        return Obstacle("unseen", f"{min(unseen)} does not answer, and may be the cluster to join")
+        return Obstacle(Reason.UNSEEN, f"{min(unseen)} does not answer, and may be the cluster to join")
     if discovery.status != COMPLETE:
-        return Obstacle("partial", "the source did not list all nodes, and another one may be the cluster to join")
+        return Obstacle(Reason.PARTIAL, "the source did not list all nodes, and another one may be the cluster to join")
     return None

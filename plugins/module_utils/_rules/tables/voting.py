@@ -25,9 +25,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Stage
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, Rules, refused
 
-AWAITING_START = "awaiting_start"
 _CANNOT_MAKE_IT = frozenset({RUNS, DEAD})
 """The states of a member that has nothing to pass on."""
 
@@ -66,30 +66,32 @@ class Table(Rules):
             if silent and (silent.answers_as or silent.hopeless):
                 continue  # it is in by another name, or no member could reach it
             if table and node in table.strangers:
-                yield refused(node, "other_cluster", table.strangers[node])
+                yield refused(node, Reason.OTHER_CLUSTER, table.strangers[node])
             elif entry and entry.state == UNSTARTED:
-                yield refused(node, AWAITING_START, entry.todo)
+                yield refused(node, Reason.AWAITING_START, entry.todo)
             elif entry and (entry.voter or entry.state != RUNS):
                 continue
             elif obstacle:
                 yield refused(node, *obstacle)
             elif not entry and joining:
-                yield refused(node, "changing", f"one member joins after the other, and {joining} is before it")
+                yield refused(node, Reason.CHANGING, f"one member joins after the other, and {joining} is before it")
             else:
                 joining = node
                 why = "it has no vote yet" if entry else "it is not on the list of the members"
-                yield Action(CONNECT, node, "missing", asked(table, node), detail=why)
+                yield Action(CONNECT, node, Reason.MISSING, asked(table, node), detail=why)
 
     def nobody_leaves(self, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
         if not table:
-            return Obstacle("no_quorum", "no member says who is in the cluster")
+            return Obstacle(Reason.NO_QUORUM, "no member says who is in the cluster")
         if table.doubt:
-            return Obstacle("partitioned" if table.parted else "no_quorum", table.doubt)
+            return Obstacle(Reason.PARTITIONED if table.parted else Reason.NO_QUORUM, table.doubt)
         unstarted = [entry for entry in table.voters if entry.state == UNSTARTED]
         if unstarted:
             name, number = unstarted[0].name, unstarted[0].id
-            return Obstacle("unstarted", f"{name} (id {number}) has a vote and has never started: {unstarted[0].todo}")
+            return Obstacle(
+                Reason.UNSTARTED, f"{name} (id {number}) has a vote and has never started: {unstarted[0].todo}"
+            )
         return None
 
     def _nobody_joins(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
@@ -101,7 +103,7 @@ class Table(Rules):
         for entry in table.voters if table else ():
             if entry.state != RUNS and entry.name in staying:
                 why = f"{entry.name} has a vote and gives no answer: nobody new is taken until it does or is removed"
-                return self.nobody_leaves(observation) or Obstacle("changing", why)
+                return self.nobody_leaves(observation) or Obstacle(Reason.CHANGING, why)
         return self.nobody_leaves(observation)
 
     def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
@@ -110,12 +112,12 @@ class Table(Rules):
         if not entry:
             return None
         if entry.state == UNSTARTED and not (entry.ours and not entry.voter):
-            return Obstacle("unstarted", f"somebody has added it (id {entry.id}) and may be about to start it")
+            return Obstacle(Reason.UNSTARTED, f"somebody has added it (id {entry.id}) and may be about to start it")
         if entry.may_be:
             detail = f"it may be {entry.may_be}, which gives no answer; it is judged again once that one does"
-            return Obstacle("unidentified", detail)
+            return Obstacle(Reason.UNIDENTIFIED, detail)
         if entry.state == SILENT:
-            return Obstacle("no_answer", f"it gives no answer, but {entry.why}")
+            return Obstacle(Reason.NO_ANSWER, f"it gives no answer, but {entry.why}")
         return None
 
     def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
@@ -126,26 +128,28 @@ class Table(Rules):
         if why_not:
             yield Action(REFUSE, name, why_not.reason, refused=PRUNE, detail=why_not.detail)
         else:
-            yield Action(PRUNE, name, "not_desired", asked(table, name), detail=detail)
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, asked(table, name), detail=detail)
 
     def _stays(self, entry: Entry, going: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
         """Why a member that runs does not go now."""
         if not self.drain:
-            return Obstacle("drain", "it runs: set policy.drain: true to have it hand over what it does and then go")
+            return Obstacle(
+                Reason.DRAIN, "it runs: set policy.drain: true to have it hand over what it does and then go"
+            )
         others = [one for one in table.entries if one.name in going and one != entry]
         first = [one.name for one in others if one.state == DEAD or _comes_before(one, entry, table)]
         first += sorted(table.missing) + [one.name for one in table.entries if not one.voter and one != entry]
         if first:
-            return Obstacle("changing", f"one change is made after the other, and {first[0]} is before it")
+            return Obstacle(Reason.CHANGING, f"one change is made after the other, and {first[0]} is before it")
         if not entry.voter:
             return None
         voters, running = len(table.voters) - 1, len(table.running) - 1
         tolerance = running - quorum_of(voters)
         if tolerance < 0:
-            return Obstacle("no_quorum", f"{running} of {voters} voters would run without it, which is no quorum")
+            return Obstacle(Reason.NO_QUORUM, f"{running} of {voters} voters would run without it, which is no quorum")
         if tolerance < min(self.min_tolerance, table.tolerance):
             return Obstacle(
-                "min_tolerance",
+                Reason.MIN_TOLERANCE,
                 f"without it {tolerance} more may fail, and policy.min_tolerance is {self.min_tolerance}",
             )
         return None
@@ -165,7 +169,7 @@ class Table(Rules):
             return self._nobody_joins(observation, observation.members)
         entry = _entry(action.node, observation)
         if entry and entry.state == RUNS:
-            return Obstacle("prune_live", "it answers again")
+            return Obstacle(Reason.PRUNE_LIVE, "it answers again")
         return self.nobody_leaves(observation) or self.is_unsteady(action.node, observation)
 
 

@@ -19,8 +19,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
     Node,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS, verdicts
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
 from hypothesis import given
 
 from .plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, PAIRWISE, discovered, mesh, name, seen_down, without

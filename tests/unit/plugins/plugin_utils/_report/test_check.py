@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
     check_lines,
     code_of,

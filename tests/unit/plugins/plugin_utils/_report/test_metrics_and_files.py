@@ -10,7 +10,7 @@ import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import VERDICTS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics, timeless
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading

@@ -8,7 +8,7 @@ from __future__ import annotations
 from itertools import combinations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner import verdict
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import natural
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import words
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
@@ -27,7 +27,7 @@ def status(given, failure=""):
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
-        *((result([NAMES], verdict=one), words.STATUSES[one]) for one in verdict.VERDICTS),
+        *((result([NAMES], verdict=one), words.STATUSES[one]) for one in VERDICTS),
         (
             result([NAMES], verdict="split", failed=True, msg="a hook failed"),
             words.STATUSES["split"]._replace(rank=words.RUN_FAILED.rank),

@@ -1,0 +1,94 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The reasons of actions and the verdicts of runs. The values are public, and the page "Messages" explains each.
+
+Results, events, state files and filters hold ``member.value``: ansible-core accepts only plain strings there.
+"""
+
+from __future__ import annotations
+
+from enum import Enum
+
+
+class _Code(str, Enum):
+    """An enum whose members print as their value on every Python, like ``enum.StrEnum`` of Python 3.11."""
+
+    def __str__(self) -> str:
+        return str(self.value)
+
+    def __format__(self, spec: str) -> str:
+        return format(self.value, spec)
+
+
+class Reason(_Code):
+    """The reason for an action in a plan."""
+
+    # Why a node is connected or pruned.
+    MISSING = "missing"
+    ISLAND = "island"
+    REJOIN = "rejoin"
+    NOT_DESIRED = "not_desired"
+
+    # Why a node is kept as it is.
+    NOT_READY = "not_ready"
+    OUT_OF_SCOPE = "out_of_scope"
+    PROTECTED = "protected"
+    TERMINATING = "terminating"
+
+    # Why a connect or a prune is refused.
+    AWAITING_START = "awaiting_start"
+    CHANGING = "changing"
+    CLAIMED = "claimed"
+    DATA = "data"
+    DRAIN = "drain"
+    EMPTY = "empty"
+    LAST_COPY = "last_copy"
+    MAX_PRUNE = "max_prune"
+    MIN_NODES = "min_nodes"
+    MIN_TOLERANCE = "min_tolerance"
+    NO_ANSWER = "no_answer"
+    NO_MEMORY = "no_memory"
+    NO_QUORUM = "no_quorum"
+    NO_SCOPE = "no_scope"
+    NOT_YET = "not_yet"
+    OTHER_CLUSTER = "other_cluster"
+    OTHER_MEMBERSHIP = "other_membership"
+    OTHER_NAME = "other_name"
+    OTHER_VERSION = "other_version"
+    PARTIAL = "partial"
+    PARTITIONED = "partitioned"
+    PAUSED = "paused"
+    PRUNE_LIVE = "prune_live"
+    PRUNE_OFF = "prune_off"
+    SAMPLES = "samples"
+    SPLIT = "split"
+    STILL_RUNNING = "still_running"
+    TOO_FEW_DESIRED = "too_few_desired"
+    UNAUTHORITATIVE = "unauthoritative"
+    UNCONFIRMED = "unconfirmed"
+    UNIDENTIFIED = "unidentified"
+    UNKNOWN = "unknown"
+    UNSEEN = "unseen"
+    UNSTARTED = "unstarted"
+    UNSTEADY = "unsteady"
+
+
+class Verdict(_Code):
+    """The state of a topology in one word. If several apply, the first in this order is the verdict."""
+
+    DISCOVERY_FAILED = "discovery_failed"
+    NO_NODE_ANSWERS = "no_node_answers"
+    EMPTY = "empty"
+    PARTITIONED = "partitioned"
+    NO_QUORUM = "no_quorum"
+    SPLIT = "split"
+    CHANGING = "changing"
+    NOT_WHOLE = "not_whole"
+    WHOLE = "whole"
+
+
+VERDICTS = tuple(verdict.value for verdict in Verdict)
+"""The verdicts as plain strings, for the choices of options and the labels of metrics."""
+STATE_UNKNOWN = (Verdict.DISCOVERY_FAILED, Verdict.NO_NODE_ANSWERS)
+"""The verdicts of runs that could not determine the state of the cluster."""

@@ -1,0 +1,54 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reasons and verdicts print as their values, and leave the core as plain strings."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.filter.membership_plan import membership_plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import Earlier, RunRecord
+
+from .._planner.plans import AT_ONCE, EXCLUSIVE, discovered, mesh
+
+
+def types_in(value: object) -> set[type]:
+    """Return the types of all scalars in a nested value."""
+    if isinstance(value, dict):
+        return types_in([*value, *value.values()])
+    if isinstance(value, (list, tuple)):
+        return set().union(*map(types_in, value))
+    return {type(value)}
+
+
+PLAIN = {str, int, float, bool, type(None)}
+
+
+def test_members_print_as_their_values() -> None:
+    for member in (*Reason, *Verdict):
+        printed = [str(member), f"{member}", f"{member:<1}"]
+        assert printed == [member.name.lower()] * 3 == [member.value] * 3
+        assert types_in(printed) == {str}
+
+
+def test_filter_returns_plain_strings() -> None:
+    names = ["app@a", "app@b", "app@old", "other@c"]
+    views = {name: [peer for peer in names if peer != name] for name in names}
+    listing = {"status": "complete", "nodes": [{"name": name} for name in ("app@a", "app@b", "app@new")]}
+    result = membership_plan(listing, {**views, "app@new": []}, policy={"scope": ["app@*"]})
+    assert all(result[key] for key in ("connect", "keep", "refused"))
+    assert types_in(result) <= PLAIN
+
+
+@pytest.mark.parametrize("max_prune", ["0", "1"])
+def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> None:
+    discovery, observation = discovered(1, 2, 4), mesh((1, 2, 3), (4,))
+    planned = plan(discovery, observation, replace(AT_ONCE, max_prune=max_prune), EXCLUSIVE)
+    record = RunRecord("chat", True, earlier=Earlier(verdict="whole"))
+    record.saw(discovery, observation, planned, EXCLUSIVE)
+    assert record.done()["events"]
+    assert types_in([record.done(), record.inspected(), record.left.verdict, record.verdicts]) <= PLAIN
