@@ -20,17 +20,18 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.handshak
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import TermError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import resources, stream
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns as dns_strategy
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns_srv, erlang_hosts
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import rancher as _rancher_parse
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
+    nameservers,
     resolver,
-    resolver_exchange,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns import fetch as dns_strategy
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns_srv import fetch as dns_srv
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import parse as erlang_hosts
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip import packet
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import merge
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import parse as _kubernetes_parse
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher import parse as _rancher_parse
+
+from tests.harness.dns.wire import parse_response
 
 Target = Callable[[bytes], bool]
 
@@ -119,8 +120,8 @@ def dns_answer(data: bytes) -> bool:
 
 def _answers(query: dns.message.Message, data: bytes) -> bool:
     try:
-        answer = resolver.interpret(resolver_exchange._parse((query,), data)[0])
-    except resolver_exchange.NameserverError:
+        answer = resolver.interpret(parse_response(query, data))
+    except nameservers.NameserverError:
         return False
     if not isinstance(answer, resolver.RecordsAnswer):
         return True

@@ -26,7 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links impo
     pairwise,
     transitive,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.parse import parse as hosts_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import parse as hosts_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.events_shown import shown as event_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import check_variables

@@ -85,8 +85,7 @@ def test_the_first_change(checkout: Path) -> None:
 @pytest.mark.long
 def test_the_new_strategy(checkout: Path, tmp_path: Path) -> None:
     """That of the guide: its tests pass, and the module has it."""
-    package, test, write, ask = _apply_example(checkout, "A new strategy")
-    _run(checkout, "sh", "-c", package)
+    test, write, ask = _apply_example(checkout, "A new strategy")
     assert "3 passed" in _test(checkout, test)
 
     nodes = tmp_path / "nodes"

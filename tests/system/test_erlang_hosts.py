@@ -15,8 +15,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.hosts_file import hosts_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.parse import parse
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import hosts_in, parse
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.ansible.command import Ansible, result_of

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes untrusted text safe for a message."""
+"""Decodes text from outside, and makes it safe for a message."""
 
 from __future__ import annotations
 
+import codecs
 import re
 from typing import Iterable
 
@@ -47,3 +48,17 @@ def masked(text: str, secrets: Iterable[str]) -> str:
     for form in _FORMS:
         text = form.sub(rf"\1{MASK}", text)
     return text
+
+
+def decode_file(content: bytes) -> str:
+    """Decode a text file however an editor saved it: drop the byte order mark, and turn each line end into LF.
+
+    Without a UTF-16 mark each byte is one character, so decoding never fails.
+    """
+    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        text = content.decode("utf-16", "replace")
+    elif content.startswith(codecs.BOM_UTF8):
+        text = content[len(codecs.BOM_UTF8) :].decode("latin-1")
+    else:
+        text = content.decode("latin-1")
+    return text.replace("\r\n", "\n").replace("\r", "\n")

@@ -28,7 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
     shared_out,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.advice import about_tls, explanation
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.answers import message_of, says_gone
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import (

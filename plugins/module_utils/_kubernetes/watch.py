@@ -11,7 +11,7 @@ import random
 import threading
 from typing import AbstractSet, Any, Callable, Coroutine, Iterable, Mapping, Optional, Protocol, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
     AbortableConnection,
 )

@@ -9,7 +9,7 @@ import random
 from asyncio import sleep
 from typing import Any, Callable, Coroutine, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, connect
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import shared_watch

@@ -9,7 +9,7 @@ import asyncio
 from typing import Any, Callable, Coroutine, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     OptionError,
     RoundAborted,

@@ -1,32 +1,73 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The entry point of all strategies. Ansible packs only modules whose import it sees, so each strategy has lines of
-its own; the imports run only for the chosen one."""
+"""The entry point of all strategies.
+
+A strategy is a module with ``OPTIONS`` and ``discover``, and with ``watch`` if its options say ``watchable``. It
+imports third-party libraries inside its functions, so that only the chosen strategy needs them.
+"""
 
 from __future__ import annotations
 
-from typing import Any, Callable, Coroutine, Mapping
+from typing import Any, Callable, Mapping, Protocol
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source, StrategyOptions
-
-NAMES = (
-    *("kubernetes", "dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"),
-    *("static", "local_epmd", "erlang_hosts", "gossip", "rancher"),
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import (
+    dns,
+    dns_srv,
+    erlang_hosts,
+    kubernetes_dns,
+    kubernetes_dns_srv,
+    local_epmd,
+    rancher,
+    static,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip import strategy as gossip
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import strategy as kubernetes
+
+
+class Strategy(Protocol):
+    """The interface of a strategy's module."""
+
+    OPTIONS: StrategyOptions
+
+    def discover(self, config: Mapping[str, Any], attempt: int) -> Discovery: ...
+
+
+_STRATEGIES: Mapping[str, Strategy] = {
+    "kubernetes": kubernetes,
+    "dns": dns,
+    "dns_srv": dns_srv,
+    "kubernetes_dns": kubernetes_dns,
+    "kubernetes_dns_srv": kubernetes_dns_srv,
+    "static": static,
+    "local_epmd": local_epmd,
+    "erlang_hosts": erlang_hosts,
+    "gossip": gossip,
+    "rancher": rancher,
+}
+_WATCHES = {"kubernetes": kubernetes.watch}
+NAMES = tuple(_STRATEGIES)
+
+
+def options_of(strategy: str) -> StrategyOptions:
+    """Return the options and the capabilities of a strategy."""
+    if strategy not in _STRATEGIES:
+        raise ValueError(strategy)
+    return _STRATEGIES[strategy].OPTIONS
 
 
 def discover(source: Source, attempt: int = 0) -> Discovery:
-    """Ask the source once. A source that cannot be read gives a failed discovery, never an empty one.
+    """Poll the source once. A source that cannot be read gives a failed discovery, never an empty one.
 
     :param attempt: counts the discoveries of one round, so that each can start with another server.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     :raises OptionError: an option turns out to be wrong only when it is used.
     """
     try:
-        return discovery_by(source.strategy)(source.config, attempt)
+        return _STRATEGIES[source.strategy].discover(source.config, attempt)
     except DiscoveryError as error:
         return Discovery.failed([str(error)], source.authoritative)
 
@@ -42,118 +83,4 @@ async def watch(source: Source, changed: Callable[[], None], on_message: Callabl
     :raises OptionError: an option turns out to be wrong.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     """
-    await _watch_of(source.strategy)(source.config, changed, on_message)
-
-
-def _watch_of(strategy: str) -> Callable[..., Coroutine[Any, Any, None]]:
-    if strategy == "kubernetes":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import fetch as kubernetes
-
-        return kubernetes.watch
-    raise ValueError(strategy)
-
-
-def discovery_by(strategy: str) -> Callable[[Mapping[str, Any], int], Discovery]:
-    """What asks a source of that strategy, see :func:`discover`. Everything of it is loaded then."""
-    if strategy == "kubernetes":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import fetch as kubernetes
-
-        return kubernetes.discover
-    if strategy == "dns":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns import fetch as dns
-
-        return dns.discover
-    if strategy == "dns_srv":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns_srv import fetch as dns_srv
-
-        return dns_srv.discover
-    if strategy == "kubernetes_dns":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes_dns import (
-            fetch as kubernetes_dns,
-        )
-
-        return kubernetes_dns.discover
-    if strategy == "kubernetes_dns_srv":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes_dns_srv import (
-            fetch as kubernetes_dns_srv,
-        )
-
-        return kubernetes_dns_srv.discover
-    if strategy == "static":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import static
-
-        return static.discover
-    if strategy == "local_epmd":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.local_epmd import fetch as local_epmd
-
-        return local_epmd.discover
-    if strategy == "erlang_hosts":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
-            fetch as erlang_hosts,
-        )
-
-        return erlang_hosts.discover
-    if strategy == "gossip":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip import fetch as gossip
-
-        return gossip.discover
-    if strategy == "rancher":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher import fetch as rancher
-
-        return rancher.discover
-    raise ValueError(strategy)
-
-
-def options_of(strategy: str) -> StrategyOptions:
-    """What the strategy takes and can do. It loads nothing else of the strategy."""
-    if strategy == "kubernetes":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import (
-            options as kubernetes,
-        )
-
-        return kubernetes.OPTIONS
-    if strategy == "dns":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns import options as dns
-
-        return dns.OPTIONS
-    if strategy == "dns_srv":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns_srv import options as dns_srv
-
-        return dns_srv.OPTIONS
-    if strategy == "kubernetes_dns":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes_dns import (
-            options as kubernetes_dns,
-        )
-
-        return kubernetes_dns.OPTIONS
-    if strategy == "kubernetes_dns_srv":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes_dns_srv import (
-            options as kubernetes_dns_srv,
-        )
-
-        return kubernetes_dns_srv.OPTIONS
-    if strategy == "static":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import static
-
-        return static.OPTIONS
-    if strategy == "local_epmd":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.local_epmd import (
-            options as local_epmd,
-        )
-
-        return local_epmd.OPTIONS
-    if strategy == "erlang_hosts":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
-            options as erlang_hosts,
-        )
-
-        return erlang_hosts.OPTIONS
-    if strategy == "gossip":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip import options as gossip
-
-        return gossip.OPTIONS
-    if strategy == "rancher":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher import options as rancher
-
-        return rancher.OPTIONS
-    raise ValueError(strategy)
+    await _WATCHES[source.strategy](source.config, changed, on_message)

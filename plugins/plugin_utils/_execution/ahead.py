@@ -64,11 +64,7 @@ def load() -> None:
     load_runs()
     # An inventory that no task works on needs none of these.
     from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-    from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
-    for strategy in _strategies.intersection(strategies.NAMES):
-        with suppress(ImportError, MissingLibraryError):
-            strategies.discovery_by(strategy)
     for driver in _drivers.intersection(drivers.NAMES):
         with suppress(ImportError, MissingLibraryError):
             drivers.class_of(driver)

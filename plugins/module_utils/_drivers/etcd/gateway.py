@@ -17,7 +17,7 @@ from typing import Any, Callable, Mapping, Optional
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, before
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, UnreachableError
 
 CONNECTION, ANSWER = "connection", "answer"

@@ -4,7 +4,7 @@
 """A cautious resolver: no cache, no search list, and every doubtful response counts as a failure.
 
 A nameserver gives either the records, which may be none (NOERROR without data, RFC 2308 section 2.2), or a reason why
-its response is no answer. After a reason the next nameserver is asked. NXDOMAIN is such a reason: a zone that is not
+its response is no answer. After a reason the next nameserver is queried. NXDOMAIN is such a reason: a zone that is not
 loaded yet, and a mistyped name, look just like a cluster without members.
 
 dnspython's own resolver is not used with a search list: it stops at the first domain in which the name exists, even
@@ -16,64 +16,73 @@ from __future__ import annotations
 import time
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Any, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, Union
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import MissingLibraryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
-    resolver_exchange as _resolver_exchange,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_config import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, port, seconds
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.nameservers import (
     Nameserver,
-    nameservers_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_exchange import (
     NameserverError,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_records import (
-    AAAA,
-    CNAME,
-    DNSPYTHON_ERROR,
-    NS,
-    SOA,
-    A,
-    DnsRecord,
-    Response,
+    exchange,
+    nameservers_of,
+    require_dnspython,
 )
 
-if DNSPYTHON_ERROR is None:
-    import dns.exception
-    import dns.flags
-    import dns.name
-    import dns.rcode
+if TYPE_CHECKING:
+    from dns.message import Message
+    from dns.name import Name
+    from dns.rrset import RRset
 
-_ASIDE = 1.0
-"""Seconds at most for a question that a discovery can do without."""
+RESOLVER_OPTIONS: Mapping[str, Option] = {
+    "nameservers": Option("list", elements="str"),
+    "port": port(53),
+    "timeout": seconds(5.0),
+    "tcp": Option("bool", False),
+}
+ADDRESS_TYPES = Option("list", ("A", "AAAA"), elements="str", choices=("A", "AAAA"))
+
+_EXTENDED_ERROR = 15
+_STALE_CODES = (3, 19)
+"""The extended errors Stale Answer and Stale NXDOMAIN Answer (RFC 8914)."""
+_OPTIONAL_TIMEOUT = 1.0
+"""The timeout, in seconds, of a query that a discovery can do without."""
 _REFRESHED_AFTER = 1.0
-"""Seconds in which a cache that gives what has expired at once has usually fetched the records meanwhile."""
-_NEAR_A_LIMIT = 100
+"""Seconds that a cache usually needs to refresh the records after it served a stale answer."""
+_BIND_RECORD_LIMIT = 100
 """Records of one type at a name: ``max-records-per-type`` of BIND 9.18.28 and newer, unless it is set."""
-_MOST_ALIASES = 16
-_IN_A_CIRCLE = f"more than {_MOST_ALIASES} CNAMEs in a row: the aliases form a loop"
-_WAY_OUT = {
+_MAX_ALIASES = 16
+_ALIAS_LOOP = f"more than {_MAX_ALIASES} CNAMEs in a row: the aliases form a loop"
+_RCODE_ADVICE = {
     "NXDOMAIN": "the name does not exist there: check its spelling, it is taken as a full name",
     "REFUSED": "it does not serve this name to this machine: check config.nameservers",
     "SERVFAIL": "it could not resolve the name: look at its log",
 }
 
 
+class Srv(NamedTuple):
+    """The data of an SRV record (RFC 2782)."""
+
+    priority: int
+    weight: int
+    port: int
+    target: str
+
+
 @dataclass(frozen=True)
 class RecordsAnswer:
-    """``records``: the data of the records of one type, each once. ``addresses``: name in lower case -> the addresses
-    that came with them, IPv4 first. ``ttl``: the least TTL in seconds, aliases included (RFC 2308 section 5 if there
-    are no records). ``kept``: the least TTL of the records alone, for which a cache may repeat them, even if it asks
-    anew for an alias to them."""
+    """The distinct records of one type. Names end with a dot, as in a zone file.
+
+    ``addresses``: the addresses in the additional section by lower-case name, IPv4 first. ``ttl``: the lowest TTL in
+    seconds, aliases included. ``cache_ttl``: the lowest TTL of the records alone; a cache may repeat them for that
+    long, even if it refreshes an alias to them.
+    """
 
     records: tuple[Any, ...]
     addresses: Mapping[str, Sequence[str]] = field(default_factory=dict)
     ttl: Optional[int] = None
-    kept: int = 0
+    cache_ttl: int = 0
 
 
 class Alias(NamedTuple):
@@ -94,9 +103,8 @@ class Failure(NamedTuple):
     error: NameserverError
 
 
-class Given(NamedTuple):
-    """An answer, the server that gave it, and when it arrived, on the clock of ``time.monotonic``. ``from_source``: see
-    :class:`Answered`."""
+class Received(NamedTuple):
+    """An answer, its server, and its arrival on ``time.monotonic``. For ``from_source`` see :class:`Answered`."""
 
     answer: RecordsAnswer
     server: Nameserver
@@ -111,11 +119,12 @@ class QueryResult:
     answers: Mapping[str, RecordsAnswer]
     reasons: tuple[str, ...]
     name: str = ""
-    given: Mapping[str, Given] = field(default_factory=dict)
+    received: Mapping[str, Received] = field(default_factory=dict)
     deadline: float = 0.0
 
     def discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
-        """
+        """Build the discovery: partial if a type or a record was left out, and failed if no node remains then.
+
         :param nodes: the nodes that the records stand for.
         :param left_out: why some records stand for no node.
         """
@@ -126,51 +135,61 @@ class QueryResult:
         ttls = (answer.ttl for answer in self.answers.values() if answer.ttl is not None)
         return replace(found, ttl=min(ttls, default=None), answers=self._answered(), notes=self._notes())
 
-    def ask_aside(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
+    def query_optional(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
         """Send a further query to the nameserver that answered a type.
 
         :returns: the data of its records, none if it does not answer within a second and before the deadline.
         """
-        deadline = min(self.deadline, time.monotonic() + _ASIDE)
+        import dns.name
+
+        deadline = min(self.deadline, time.monotonic() + _OPTIONAL_TIMEOUT)
         try:
-            given = _follow(self.given[answered].server, dns.name.from_text(query), rdtype, deadline, tcp)
+            received = _follow_aliases(self.received[answered].server, dns.name.from_text(query), rdtype, deadline, tcp)
         except NameserverError:
             return ()
-        return given.answer.records
+        return received.answer.records
 
     def _answered(self) -> tuple[Answered, ...]:
         """The answers that a cache may repeat. Caches keep for hours that there are no AAAA next to the A. That proves
         nothing about nodes that left, so an answer without records counts only if there is no other. It is a question
         of its own, since its time to live is not that of the records."""
-        holds_records = any(found.answer.records for found in self.given.values())
+        holds_records = any(found.answer.records for found in self.received.values())
         what = "" if holds_records else ", no records"
         return tuple(
             Answered(
-                f"{self.name} {rdtype}{what}", str(found.server), found.at, float(found.answer.kept), found.from_source
+                f"{self.name} {rdtype}{what}",
+                str(found.server),
+                found.at,
+                float(found.answer.cache_ttl),
+                found.from_source,
             )
-            for rdtype, found in self.given.items()
+            for rdtype, found in self.received.items()
             if found.answer.records or not holds_records
         )
 
     def _notes(self) -> tuple[str, ...]:
         return tuple(
             f"DNS query {self.name} {rdtype}: {len(answer.records)} records are close to a server's limit: with its"
-            f" defaults BIND keeps the whole old zone when a name gets more than {_NEAR_A_LIMIT} of one type, and only"
-            " its log says so: see that every server of the zone takes more (max-records-per-type)"
+            f" defaults BIND keeps the whole old zone when a name gets more than {_BIND_RECORD_LIMIT} of one type, and"
+            " only its log says so: see that every server of the zone takes more (max-records-per-type)"
             for rdtype, answer in self.answers.items()
-            if len(answer.records) >= _NEAR_A_LIMIT
+            if len(answer.records) >= _BIND_RECORD_LIMIT
         )
 
 
-def read(config: Mapping[str, Any], attempt: int, option: str, query: str, types: Sequence[str]) -> QueryResult:
-    """Ask for all types concurrently, within ``timeout`` seconds in total.
+def query_records(
+    config: Mapping[str, Any], attempt: int, option: str, query: str, types: Sequence[str]
+) -> QueryResult:
+    """Query all types concurrently, within ``timeout`` seconds in total.
 
     :param option: the option that has the ``query``, for the error text.
     :raises OptionError: the query is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
-    if DNSPYTHON_ERROR is not None:
-        raise MissingLibraryError("dnspython>=2.1", DNSPYTHON_ERROR)
+    require_dnspython()
+    import dns.exception
+    import dns.name
+
     try:
         name = dns.name.from_text(query)
     except (dns.exception.DNSException, UnicodeError) as error:
@@ -178,133 +197,152 @@ def read(config: Mapping[str, Any], attempt: int, option: str, query: str, types
     servers = nameservers_of(config, attempt)
     deadline = time.monotonic() + config["timeout"]
     types = list(dict.fromkeys(types))
-    asked = [in_a_thread(partial(_ask_each, servers, name, rdtype, deadline, config["tcp"])) for rdtype in types]
-    results = [future.result() for future in asked]
-    given = {rdtype: result for rdtype, result in zip(types, results) if isinstance(result, Given)}
+    futures = [in_a_thread(partial(_query_servers, servers, name, rdtype, deadline, config["tcp"])) for rdtype in types]
+    results = [future.result() for future in futures]
+    received = {rdtype: result for rdtype, result in zip(types, results) if isinstance(result, Received)}
     text = name.to_text(omit_final_dot=True)
     return QueryResult(
-        {rdtype: found.answer for rdtype, found in given.items()},
+        {rdtype: found.answer for rdtype, found in received.items()},
         tuple(
-            f"DNS query {text} {rdtype}: {'; '.join(_text(rdtype, failure, given) for failure in result)}"
+            f"DNS query {text} {rdtype}: {'; '.join(_describe(rdtype, failure, received) for failure in result)}"
             for rdtype, result in zip(types, results)
-            if not isinstance(result, Given)
+            if not isinstance(result, Received)
         ),
         text,
-        given,
+        received,
         deadline,
     )
 
 
-def _text(rdtype: str, failure: Failure, given: Mapping[str, Given]) -> str:
-    """The failure in words. By RFC 8020 a name exists for all types or for none; some servers violate that."""
-    other = next((one for one, found in given.items() if found.answer.records), None)
+def _describe(rdtype: str, failure: Failure, received: Mapping[str, Received]) -> str:
+    """Describe a failure. By RFC 8020 a name exists for all types or for none; some servers violate that."""
+    other = next((one for one, found in received.items() if found.answer.records), None)
     if not isinstance(failure.error, NoSuchName) or other is None:
         return f"nameserver {failure.server}: {failure.error}"
-    same = given[other].server == failure.server
-    who, it = ("it", "") if same else (f"nameserver {given[other].server}", "this one ")
+    same = received[other].server == failure.server
+    who, it = ("it", "") if same else (f"nameserver {received[other].server}", "this one ")
     return (
         f"nameserver {failure.server}: NXDOMAIN: {who} answered {other} for this name and {it}says that the name does"
         f" not exist for {rdtype}: where all nodes have {other} records, set config.types to [{other}]"
     )
 
 
-def _ask_each(
-    servers: Sequence[Nameserver], name: dns.name.Name, rdtype: str, deadline: float, tcp: bool
-) -> Union[Given, Sequence[Failure]]:
-    """The first answer, or else why each nameserver gave none. Each one gets an equal share of the remaining time."""
+def _query_servers(
+    servers: Sequence[Nameserver], name: Name, rdtype: str, deadline: float, tcp: bool
+) -> Union[Received, Sequence[Failure]]:
+    """Return the first answer, or why each server gave none. The servers share the remaining time equally."""
     failures = []
     for index, server in enumerate(servers):
         now = time.monotonic()
         share = (deadline - now) / (len(servers) - index)
         try:
-            return _follow(server, name, rdtype, now + share, tcp)
+            return _follow_aliases(server, name, rdtype, now + share, tcp)
         except NameserverError as error:
             failures.append(Failure(server, error))
     return failures
 
 
-def _follow(server: Nameserver, name: dns.name.Name, rdtype: str, deadline: float, tcp: bool) -> Given:
+def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Received:
+    import dns.name
+
     ttls = []
-    for _alias in range(_MOST_ALIASES):
-        response = _ask(server, name, rdtype, deadline, tcp)
+    for _alias in range(_MAX_ALIASES):
+        response = _query_fresh(server, name, rdtype, deadline, tcp)
         found = interpret(response)
         ttls.append(found.ttl or 0)
         if isinstance(found, RecordsAnswer):
-            return Given(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_source(response))
+            return Received(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_source(response))
         name = dns.name.from_text(found.target)
-    raise NameserverError(_IN_A_CIRCLE)
+    raise NameserverError(_ALIAS_LOOP)
 
 
-def _ask(server: Nameserver, name: dns.name.Name, rdtype: str, deadline: float, tcp: bool) -> Response:
-    response = _resolver_exchange.ask(server, name, rdtype, deadline, tcp)
-    if response.stale and time.monotonic() + _REFRESHED_AFTER < deadline:
+def _query_fresh(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
+    response = exchange(server, name, rdtype, deadline, tcp)
+    if _is_stale(response) and time.monotonic() + _REFRESHED_AFTER < deadline:
         time.sleep(_REFRESHED_AFTER)
-        response = _resolver_exchange.ask(server, name, rdtype, deadline, tcp)
-    if response.stale:
+        response = exchange(server, name, rdtype, deadline, tcp)
+    if _is_stale(response):
         raise NameserverError("an answer that has expired: it cannot ask the zone's own nameservers, look at its log")
     return response
 
 
-def interpret(response: Response) -> Union[RecordsAnswer, Alias]:
-    """Interpret a response.
+def _is_stale(response: Message) -> bool:
+    """Return True if a cache marks its response as expired (RFC 8767)."""
+    errors = (option.to_wire() or b"" for option in response.options if option.otype == _EXTENDED_ERROR)
+    return any(int.from_bytes(error[:2], "big") in _STALE_CODES for error in errors)
 
-    :returns: the answer, or the alias to follow if the response ends at one.
+
+def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
+    """Return the answer in a response, or the alias to follow if the response ends at a CNAME.
+
     :raises NameserverError: the response proves nothing about the records.
     """
-    if response.rcode != dns.rcode.NOERROR:
-        text = dns.rcode.Rcode.to_text(response.rcode)
-        kind = NoSuchName if response.rcode == dns.rcode.NXDOMAIN else NameserverError
-        raise kind(f"{text}: {_WAY_OUT.get(text, 'it does not answer such a query')}")
-    name = response.name
-    passed: list[DnsRecord] = []
-    while not (records := _of(response.answer, name, response.rdtype)):
-        aliases = _of(response.answer, name, CNAME)
+    import dns.rcode
+
+    rcode = dns.rcode.to_text(response.rcode())
+    if rcode != "NOERROR":
+        kind = NoSuchName if rcode == "NXDOMAIN" else NameserverError
+        raise kind(f"{rcode}: {_RCODE_ADVICE.get(rcode, 'it does not answer such a query')}")
+    name, rdtype = response.question[0].name, response.question[0].rdtype.name
+    ttls: list[int] = []
+    while not (rrsets := _select(response.answer, rdtype, name)):
+        aliases = _select(response.answer, "CNAME", name)
         if not aliases:
             break
-        if len(passed) == _MOST_ALIASES:
-            raise NameserverError(_IN_A_CIRCLE)
-        passed.append(aliases[0])
-        name = aliases[0].data.lower()
-    ttls = [record.ttl for record in (*passed, *records)]
-    if records:
-        data = tuple(dict.fromkeys(record.data for record in records))
-        return RecordsAnswer(data, _addresses(response), min(ttls), min(record.ttl for record in records))
-    if passed:
-        return Alias(name, min(ttls))
-    if not _knows(response):
+        if len(ttls) == _MAX_ALIASES:
+            raise NameserverError(_ALIAS_LOOP)
+        ttls.append(aliases[0].ttl)
+        name = aliases[0][0].target
+    if rrsets:
+        records = tuple(dict.fromkeys(_plain(rdata) for rrset in rrsets for rdata in rrset))
+        ttl = min(rrset.ttl for rrset in rrsets)
+        return RecordsAnswer(records, _additional_addresses(response), min([ttl, *ttls]), ttl)
+    if ttls:
+        return Alias(name.to_text().lower(), min(ttls))
+    if _is_referral(response):
         raise NameserverError("no data, only the advice to ask elsewhere: name a recursive nameserver")
-    ttl = _ttl_of_nothing(response)
-    return RecordsAnswer((), ttl=ttl, kept=ttl)
+    # RFC 2308 section 5; without an SOA record, the default of other resolvers.
+    ttl = min((min(soa.ttl, soa[0].minimum) for soa in _select(response.authority, "SOA")), default=300)
+    return RecordsAnswer((), ttl=ttl, cache_ttl=ttl)
 
 
-def _of(section: Sequence[DnsRecord], owner: str, rdtype: int) -> list[DnsRecord]:
-    return [record for record in section if record.rdtype == rdtype and record.owner == owner]
+def _select(section: Sequence[RRset], rdtype: str, owner: Optional[Name] = None) -> list[RRset]:
+    """Return the RRsets of class IN that have this type, and this owner if one is received."""
+    import dns.rdataclass
+    import dns.rdatatype
+
+    wanted = (dns.rdataclass.IN, dns.rdatatype.from_text(rdtype))
+    return [rrset for rrset in section if (rrset.rdclass, rrset.rdtype) == wanted and owner in (None, rrset.name)]
 
 
-def _knows(response: Response) -> bool:
-    """Whether an empty answer counts: only from a server that could have had the data, since a referral looks alike."""
-    authority = {record.rdtype for record in response.authority}
-    if response.flags & dns.flags.AA or SOA in authority:
-        return True
-    return bool(response.flags & dns.flags.RA) and NS not in authority
+def _plain(rdata: Any) -> Union[str, Srv]:
+    """Return the data of an SRV record as an :class:`Srv`, and an address or a name as text."""
+    if rdata.rdtype.name == "SRV":
+        return Srv(rdata.priority, rdata.weight, rdata.port, rdata.target.to_text())
+    return str(rdata.to_text())
 
 
-def _is_source(response: Response) -> bool:
-    """CoreDNS sets the flag "authoritative answer" in all that it has cached, but "recursion available" as its source
-    does."""
+def _is_referral(response: Message) -> bool:
+    """Return True if an empty response comes from a server that could not have had the data."""
+    import dns.flags
+
+    if response.flags & dns.flags.AA or _select(response.authority, "SOA"):
+        return False
+    return not response.flags & dns.flags.RA or bool(_select(response.authority, "NS"))
+
+
+def _is_source(response: Message) -> bool:
+    """Return True if the zone's own nameserver responded. CoreDNS sets AA on cached responses too, but keeps RA."""
+    import dns.flags
+
     return response.flags & (dns.flags.AA | dns.flags.RA) == dns.flags.AA
 
 
-def _ttl_of_nothing(response: Response) -> int:
-    """The TTL of an empty answer (RFC 2308 section 5); without an SOA record the default of other resolvers."""
-    return min((min(soa.ttl, soa.data) for soa in response.authority if soa.rdtype == SOA), default=300)
-
-
-def _addresses(response: Response) -> dict[str, list[str]]:
-    """The addresses in the additional section, each once: a server may repeat one for each record that leads to it."""
-    found: dict[str, dict[str, None]] = {}
-    for rdtype in (A, AAAA):
-        records = [record for record in response.additional if record.rdtype == rdtype]
-        for record in sorted(records, key=lambda record: str(record.data)):
-            found.setdefault(record.owner, {})[record.data] = None
-    return {owner: list(addresses) for owner, addresses in found.items()}
+def _additional_addresses(response: Message) -> dict[str, list[str]]:
+    """Return the distinct addresses in the additional section, by owner. A server may repeat them for each record."""
+    addresses: dict[str, list[str]] = {}
+    for rdtype in ("A", "AAAA"):
+        rrsets = _select(response.additional, rdtype)
+        for owner, address in sorted({(rrset.name.to_text().lower(), rr.address) for rrset in rrsets for rr in rrset}):
+            addresses.setdefault(owner, []).append(address)
+    return addresses

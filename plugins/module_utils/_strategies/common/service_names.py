@@ -25,16 +25,16 @@ def service_of(query: str) -> Optional[str]:
     return ".".join(labels) if len(labels) > 3 and labels[2] == "svc" else None
 
 
-def virtual_ip_of(reading: QueryResult, service: str, tcp: bool) -> Optional[str]:
+def virtual_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]:
     """The ClusterIP of a Service, if it has at most one address in each family and the nameserver confirms it.
 
     The nameserver is asked for the name of the address. If it does not answer that, the result is None.
     """
-    found = {rdtype: answer.records for rdtype, answer in reading.answers.items() if answer.records}
+    found = {rdtype: answer.records for rdtype, answer in result.answers.items() if answer.records}
     if any(len(addresses) > 1 for addresses in found.values()):
         return None
     for rdtype, (address,) in found.items():
-        names = reading.ask_aside(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
+        names = result.query_optional(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
         if any(same_text(name) == service for name in names):
             return str(address)
     return None

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.saved_text import text_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import decode_file
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 _MAX_BYTES = 4096
@@ -57,7 +57,7 @@ def _read(path: str) -> Optional[str]:
         return None
     except OSError as error:
         raise OptionError(option, f"cannot read {path!r}: {error.strerror}") from None
-    lines = [line for line in text_of(content).split("\n") if line.strip()]
+    lines = [line for line in decode_file(content).split("\n") if line.strip()]
     if len(content) > _MAX_BYTES:
         raise OptionError(option, f"{path!r} is larger than {_MAX_BYTES} bytes, so it is not a cookie file")
     if len(lines) != 1:

@@ -33,7 +33,7 @@ def _rooms(package: Any) -> set[str]:
     """All that declare options, a package or a file each, but for what is shared."""
     place = Path(package.__path__[0])
     files = {path.stem for path in place.glob("[!_]*.py")} - {"base", "registry"}
-    return files | {path.parent.name for path in place.glob("*/options.py")} - {"common"}
+    return files | {path.parent.name for path in place.glob("*/__init__.py")} - {"common"}
 
 
 def test_the_registries_have_each_that_declares_options() -> None:

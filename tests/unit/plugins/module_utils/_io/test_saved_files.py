@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import cookie_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask, spellings_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts.hosts_file import hosts_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import hosts_in
 
 pytestmark = [
     pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"]),

@@ -9,8 +9,7 @@ import asyncio
 import threading
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import within
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.to_thread import to_thread
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread, within
 
 PATIENCE = 60.0
 

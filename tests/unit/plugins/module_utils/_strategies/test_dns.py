@@ -17,10 +17,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.names impo
     text_of,
     why_no_host,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_config import SystemConfig
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns, kubernetes_dns
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import service_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns import fetch as dns
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes_dns import fetch as kubernetes_dns
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -165,9 +163,7 @@ def test_which_names_are_services_of_kubernetes(query: str, service: str | None)
     assert service_of(query) == service
 
 
-IN_A_POD = SystemConfig(
-    ("10.96.0.10",), ("prod.svc.cluster.local", "svc.cluster.local", "cluster.local", "corp.example")
-)
+IN_A_POD = ("prod.svc.cluster.local", "svc.cluster.local", "cluster.local", "corp.example")
 
 
 def test_a_bare_service_is_one_of_the_pods_own_namespace() -> None:
@@ -177,6 +173,6 @@ def test_a_bare_service_is_one_of_the_pods_own_namespace() -> None:
 @pytest.mark.parametrize("search", [(), ("corp.example",), ("svc.cluster.local",), ("svc", "a.svc")])
 def test_a_bare_service_outside_a_pod_is_an_error(search: tuple[str, ...]) -> None:
     with pytest.raises(OptionError) as error:
-        kubernetes_dns.full_name("app", SystemConfig(("10.0.0.1",), search))
+        kubernetes_dns.full_name("app", search)
     assert error.value.option == "config.service"
     assert "'app.<namespace>.svc.<cluster domain>'" in str(error.value)

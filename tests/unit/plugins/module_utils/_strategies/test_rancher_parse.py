@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
     Discovery,
     Node,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher.parse import parse
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher import parse
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 from hypothesis import given
 from hypothesis import strategies as st

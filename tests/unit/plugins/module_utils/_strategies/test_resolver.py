@@ -17,17 +17,18 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import resolver
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.nameservers import (
+    NameserverError,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
     Alias,
     QueryResult,
     RecordsAnswer,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_exchange import (
-    NameserverError,
-    _parse,
-)
 from hypothesis import given
 from hypothesis import strategies as st
+
+from tests.harness.dns.wire import parse_response
 
 QUERY = dns.message.make_query("app.example.test", "A")
 CONFIG = {"nameservers": ["127.0.0.1:1"], "port": 53, "timeout": 1.0, "tcp": False}
@@ -52,7 +53,7 @@ def response(*answer: str, authority: str = "", additional: str = "", flags: int
 
 
 def interpret(message: dns.message.Message) -> RecordsAnswer | Alias:
-    return resolver.interpret(_parse((QUERY,), message.to_wire())[0])
+    return resolver.interpret(parse_response(QUERY, message.to_wire()))
 
 
 def addresses(answer: object) -> list[str]:
@@ -150,10 +151,49 @@ def test_a_damaged_message_is_a_message_or_a_reason(data: st.DataObject) -> None
         wire[data.draw(st.integers(0, len(wire) - 1))] = data.draw(st.integers(0, 255))
     cut = bytes(wire[: data.draw(st.integers(0, len(wire)))])
     try:
-        resolver.interpret(_parse((QUERY,), cut)[0])
+        resolver.interpret(parse_response(QUERY, cut))
     except NameserverError:
         return
     assert len(cut) == len(good)
+
+
+ONE_RECORD = response("app.example.test A 10.0.0.1").to_wire()
+
+
+@pytest.mark.parametrize(
+    "wire",
+    [ONE_RECORD[:-1], ONE_RECORD + b"\0", *(ONE_RECORD[:-5] + size + ONE_RECORD[-4:] for size in (b"\x05", b"\x03"))],
+    ids=["too short", "too long", "record too long", "record too short"],
+)
+def test_message_with_a_wrong_length_is_refused(wire: bytes) -> None:
+    with pytest.raises(NameserverError, match="not a DNS message"):
+        parse_response(QUERY, wire)
+
+
+def test_truncated_message_may_end_inside_a_record() -> None:
+    wire = response("app.example.test A 10.0.0.1", flags=dns.flags.TC).to_wire()
+    assert parse_response(QUERY, wire[:-3]).flags & dns.flags.TC
+
+
+def test_ttl_with_the_highest_bit_set_is_zero() -> None:
+    wire = ONE_RECORD.replace(b"\0\0\0\x1e", b"\x80\0\0\x1e")
+    assert resolver.interpret(parse_response(QUERY, wire)) == RecordsAnswer(("10.0.0.1",), ttl=0)
+
+
+def test_srv_target_may_be_compressed() -> None:
+    """RFC 2782 forbids it, but some servers do it (RFC 3597 section 4)."""
+    query = dns.message.make_query("app.example.test", "SRV")
+    message = dns.message.make_response(query)
+    message.answer.append(dns.rrset.from_text("app.example.test.", 30, "IN", "SRV", "0 5 4369 ."))
+    wire = message.to_wire()[:-9] + b"\0\x0a\0\0\0\x05\x11\x11\x01a\xc0\x0c"
+    answer = resolver.interpret(parse_response(query, wire))
+    assert answer == RecordsAnswer((resolver.Srv(0, 5, 4369, "a.app.example.test."),), ttl=30, cache_ttl=30)
+
+
+def test_record_of_another_class_is_ignored() -> None:
+    message = response(flags=dns.flags.AA)
+    message.answer.append(dns.rrset.from_text("app.example.test.", 30, "CH", "A", "a.other. 1"))
+    assert records(message).records == ()
 
 
 NODE = Node("app@10.0.0.1", "10.0.0.1")
@@ -181,7 +221,7 @@ def test_a_doubt_is_never_complete(
 @pytest.mark.parametrize("query", ["a..b", "x" * 64, ".".join(["x" * 60] * 5), "\\300.test"])
 def test_what_is_no_domain_name_is_said(query: str) -> None:
     with pytest.raises(OptionError, match="config.query: .* is not a domain name"):
-        resolver.read(CONFIG, 0, "config.query", query, ["A"])
+        resolver.query_records(CONFIG, 0, "config.query", query, ["A"])
 
 
 def _run(code: str) -> str:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``local_epmd``: every node that the epmd of this machine knows."""
+"""Strategy ``local_epmd``: every node that is registered with the epmd of this machine."""
 
 from __future__ import annotations
 
@@ -17,6 +17,18 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    port,
+    seconds,
+)
+
+OPTIONS = StrategyOptions(
+    {"node_host": Option(), "epmd_port": port(4369), "timeout": seconds(5.0)},
+    source=("node_host",),
+)
+
 
 _ADDRESS = "127.0.0.1"
 
@@ -47,17 +59,17 @@ def nodes_of(host: str, address: str, registered: Iterable[tuple[str, int]]) -> 
     nodes: list[Node] = []
     left_out: list[str] = []
     ports: dict[str, list[int]] = {}
-    for base, port in sorted(registered):
-        ports.setdefault(base, []).append(port)
-    for base, its_ports in ports.items():
+    for base, dist_port in sorted(registered):
+        ports.setdefault(base, []).append(dist_port)
+    for base, dist_ports in ports.items():
         try:
             name = check_node_name("epmd", f"{base}@{host}")
         except OptionError as error:
             left_out.append(f"epmd: {error.problem}")
             continue
-        if len(its_ports) > 1:
+        if len(dist_ports) > 1:
             left_out.append(
-                f"epmd: {len(its_ports)} nodes share the name {base!r}, and nodes with one name count as one node"
+                f"epmd: {len(dist_ports)} nodes share the name {base!r}, and nodes with one name count as one node"
             )
-        nodes.append(Node(name, address, attributes={"port": its_ports[0]}))
+        nodes.append(Node(name, address, attributes={"port": dist_ports[0]}))
     return nodes, left_out

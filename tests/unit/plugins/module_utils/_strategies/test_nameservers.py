@@ -9,12 +9,11 @@ from pathlib import Path
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
-    resolver_config,
+    nameservers,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_config import (
-    SystemConfig,
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.nameservers import (
     nameservers_of,
-    parse_system_config,
+    search_domains,
 )
 
 
@@ -61,7 +60,7 @@ def test_each_attempt_starts_with_the_next() -> None:
 def test_without_the_option_those_of_the_machine_are_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     file = tmp_path / "resolv.conf"
     file.write_text("nameserver 10.0.0.1\nnameserver fd00::1\n")
-    monkeypatch.setattr(resolver_config, "RESOLV_CONF", file)
+    monkeypatch.setattr(nameservers, "RESOLV_CONF", file)
     assert specs(None) == ["10.0.0.1:53", "[fd00::1]:53"]
 
 
@@ -72,11 +71,32 @@ def test_a_machine_without_a_nameserver_discovers_nothing(
     file = tmp_path / "resolv.conf"
     if text is not None:
         file.write_text(text)
-    monkeypatch.setattr(resolver_config, "RESOLV_CONF", file)
+    monkeypatch.setattr(nameservers, "RESOLV_CONF", file)
     with pytest.raises(DiscoveryError, match="set config.nameservers"):
         specs(None)
 
 
-def test_the_last_search_list_counts() -> None:
-    text = "domain a.test\n; search b.test\nsearch c.test. d.test .\noptions ndots:5\nnameserver 10.0.0.1 \n"
-    assert parse_system_config(text) == SystemConfig(("10.0.0.1",), ("c.test", "d.test"))
+@pytest.mark.parametrize(
+    ("text", "domains"),
+    [
+        (
+            "domain a.test\n; search b.test\nsearch c.test. d.test .\noptions ndots:5\nnameserver 10.0.0.1 \n",
+            ["c.test", "d.test"],
+        ),
+        ("search c.test\ndomain a.test\n", ["a.test"]),
+        ("search c.test\nnameserver ns.example.test\n", ["c.test"]),
+        ("nameserver 10.0.0.1\n", []),
+    ],
+)
+def test_the_last_search_list_counts(
+    text: str, domains: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "resolv.conf").write_text(text)
+    monkeypatch.setattr(nameservers, "RESOLV_CONF", tmp_path / "resolv.conf")
+    assert search_domains() == domains
+
+
+def test_other_malformed_lines_do_not_hide_the_nameservers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "resolv.conf").write_bytes(b"# \xff\nsearch a..test\nnameserver 10.0.0.1\n")
+    monkeypatch.setattr(nameservers, "RESOLV_CONF", tmp_path / "resolv.conf")
+    assert specs(None) == ["10.0.0.1:53"]

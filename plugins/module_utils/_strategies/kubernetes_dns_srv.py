@@ -8,7 +8,22 @@ from __future__ import annotations
 from typing import Any, Mapping
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns_srv.fetch import discover_targets
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import RESOLVER_OPTIONS
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns_srv import discover_targets
+
+OPTIONS = StrategyOptions(
+    {
+        "service": Option(required=True),
+        "namespace": Option(required=True),
+        "cluster_domain": Option(default="cluster.local"),
+        "node_basename": basename(),
+        **RESOLVER_OPTIONS,
+    },
+    source=("service", "namespace", "cluster_domain", "node_basename"),
+    lacks_not_ready=True,
+    has_ttl=True,
+)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:

@@ -13,8 +13,14 @@ import socket
 import time
 from typing import Any, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    port,
+    seconds,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.collector import HeartbeatCollector
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import (
     channel_of,
@@ -22,6 +28,28 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossi
     open_socket,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import MAX_BYTES, reader
+
+
+def _check_ttl(option: str, value: int) -> None:
+    if not 0 <= value <= 255:
+        raise OptionError(option, f"{value!r} is not between 0 and 255")
+
+
+OPTIONS = StrategyOptions(
+    {
+        "broadcast_only": Option("bool", False),
+        "if_addr": Option(default="0.0.0.0"),  # noqa: S104 - libcluster's own default
+        "listen": seconds(6.0),
+        "multicast_addr": Option(default="233.252.1.32"),
+        "multicast_if": Option(),
+        # For senders, which there is none of here: it is accepted and ignored.
+        "multicast_ttl": Option("int", 1, check=_check_ttl),
+        "port": port(45892),
+        "secret": Option(no_log=True),
+    },
+    source=("multicast_addr", "port"),
+    authoritative=False,
+)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:

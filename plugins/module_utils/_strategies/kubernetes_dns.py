@@ -5,22 +5,33 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping
+from typing import Any, Mapping, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import resolver as _resolver
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_config import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.nameservers import (
     RESOLV_CONF,
-    SystemConfig,
-    system_config,
+    search_domains,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
+    ADDRESS_TYPES,
+    RESOLVER_OPTIONS,
+    query_records,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import (
     service_of,
     virtual_ip,
     virtual_ip_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns.fetch import discovery_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns import discovery_of
+
+OPTIONS = StrategyOptions(
+    {"service": Option(required=True), "node_basename": basename(), "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
+    source=("service", "node_basename"),
+    lacks_not_ready=True,
+    has_ttl=True,
+)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -29,22 +40,22 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: dnspython is missing.
     """
     service = config["service"]
-    query = service if "." in service else full_name(service, system_config())
-    reading = _resolver.read(config, attempt, "config.service", query, config["types"])
+    query = service if "." in service else full_name(service, search_domains())
+    result = query_records(config, attempt, "config.service", query, config["types"])
     name = service_of(query)
-    address = virtual_ip_of(reading, name, config["tcp"]) if name else None
+    address = virtual_ip_of(result, name, config["tcp"]) if name else None
     if name and address:
         return Discovery.failed([f"config.service: {virtual_ip(name, address)}"])
-    return discovery_of(config, reading)
+    return discovery_of(config, result)
 
 
-def full_name(service: str, system: SystemConfig) -> str:
-    """The name of a service in the namespace of the pod that this runs in.
+def full_name(service: str, search: Sequence[str]) -> str:
+    """Complete the name of a Service in this pod's own namespace.
 
     Only ``<namespace>.svc.<cluster domain>`` completes it, which kubelet writes first into a pod's search list. Trying
     the rest of the list, as a resolver does, could find some other domain's records once the service is gone.
     """
-    for domain in system.search:
+    for domain in search:
         labels = domain.split(".")
         if len(labels) > 2 and labels[1] == "svc":
             return f"{service}.{domain}"

@@ -10,38 +10,52 @@ from typing import Any, Mapping, Optional, Sequence
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of, same_text, usable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import resolver as _resolver
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver_records import Srv
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
+    RESOLVER_OPTIONS,
+    RecordsAnswer,
+    Srv,
+    query_records,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import (
     service_of,
     virtual_ip,
 )
 
+OPTIONS = StrategyOptions(
+    {"query": Option(required=True), "node_basename": basename(), **RESOLVER_OPTIONS},
+    source=("query", "node_basename"),
+    samples=True,
+    has_ttl=True,
+)
+
+
 _ROOT = "."
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """
-    :raises OptionError: ``query`` is no domain name, or a nameserver no address.
+    """Query the SRV records of ``query``.
+
+    :raises OptionError: ``query`` is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
     return discover_targets(config, attempt, "config.query", config["query"])
 
 
 def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query: str) -> Discovery:
-    """The same for a query from any option."""
-    reading = _resolver.read(config, attempt, option, query, ["SRV"])
-    if "SRV" not in reading.answers:
-        return reading.discovery([])
-    service, answer = service_of(query), reading.answers["SRV"]
+    """Turn the SRV records of a name into a discovery. ``option`` is the source of the name, for messages."""
+    result = query_records(config, attempt, option, query, ["SRV"])
+    if "SRV" not in result.answers:
+        return result.discovery([])
+    service, answer = service_of(query), result.answers["SRV"]
     if service and any(same_text(record.target) == service for record in answer.records):
         return Discovery.failed([f"{option}: {virtual_ip(service)}"])
     nodes, left_out = nodes_of(config["node_basename"], answer, several_ports=service is not None)
-    return reading.discovery(nodes, left_out)
+    return result.discovery(nodes, left_out)
 
 
 def nodes_of(
-    basename: Optional[str], answer: _resolver.RecordsAnswer, several_ports: bool = False
+    basename: Optional[str], answer: RecordsAnswer, several_ports: bool = False
 ) -> tuple[list[Node], list[str]]:
     """
     :param several_ports: a node has a record for each of its ports. Otherwise each port is an instance of its own.

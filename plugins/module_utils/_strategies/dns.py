@@ -20,7 +20,21 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.names impo
     why_no_host,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import resolver as _resolver
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
+    ADDRESS_TYPES,
+    RESOLVER_OPTIONS,
+    QueryResult,
+    query_records,
+)
+
+OPTIONS = StrategyOptions(
+    {"query": Option(required=True), "node_basename": basename(), "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
+    source=("query", "node_basename"),
+    samples=True,
+    has_ttl=True,
+)
+
 
 Prefixes = Callable[[], Sequence[Prefix]]
 
@@ -29,19 +43,20 @@ _IPV4_ONLY = "ipv4only.arpa."
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """
-    :raises OptionError: ``query`` is no domain name, or a nameserver no address.
+    """Query the addresses of ``query``.
+
+    :raises OptionError: ``query`` is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
-    reading = _resolver.read(config, attempt, "config.query", config["query"], config["types"])
-    return discovery_of(config, reading)
+    result = query_records(config, attempt, "config.query", config["query"], config["types"])
+    return discovery_of(config, result)
 
 
-def discovery_of(config: Mapping[str, Any], reading: _resolver.QueryResult) -> Discovery:
-    """The same of what was read for any option."""
-    addresses = [address for answer in reading.answers.values() for address in answer.records]
-    nodes, left_out = nodes_of(config["node_basename"], addresses, partial(_prefixes, config, reading))
-    return reading.discovery(nodes, left_out)
+def discovery_of(config: Mapping[str, Any], result: QueryResult) -> Discovery:
+    """Turn the A and AAAA records of a query into a discovery."""
+    addresses = [address for answer in result.answers.values() for address in answer.records]
+    nodes, left_out = nodes_of(config["node_basename"], addresses, partial(_prefixes, config, result))
+    return result.discovery(nodes, left_out)
 
 
 def nodes_of(
@@ -75,5 +90,5 @@ def _without_other_forms(ips: Sequence[Ip], prefixes: Prefixes) -> Sequence[Ip]:
     return [ip for ip in ips if ip.version == 4 or ip.number not in others]
 
 
-def _prefixes(config: Mapping[str, Any], reading: _resolver.QueryResult) -> Sequence[Prefix]:
-    return prefixes_in(reading.ask_aside("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))
+def _prefixes(config: Mapping[str, Any], result: QueryResult) -> Sequence[Prefix]:
+    return prefixes_in(result.query_optional("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))

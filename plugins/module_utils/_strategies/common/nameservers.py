@@ -1,0 +1,271 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Chooses the nameservers, and sends one query to one nameserver (RFC 1035 section 4.2, RFC 7766).
+
+dnspython reads resolv.conf, and sends, receives and parses the messages. This module decides when to resend, when to
+drop EDNS and when to switch to TCP.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import ipaddress
+import itertools
+import re
+import socket
+import time
+import traceback
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping, Sequence
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    DiscoveryError,
+    MissingLibraryError,
+    OptionError,
+)
+
+if TYPE_CHECKING:
+    from dns.message import Message
+    from dns.name import Name
+    from dns.resolver import Resolver
+
+RESOLV_CONF = Path("/etc/resolv.conf")
+_MAX_BYTES = 65536
+_WITH_PORT = re.compile(r"(?:\[(?P<v6>[^\]]+)\]|(?P<v4>[^:\[\]]+)):(?P<port>[0-9]{1,5})")
+_RESEND_AFTER = 1.0
+_UDP_PAYLOAD = 1232
+"""The size that passes every common path unfragmented (DNS flag day 2020)."""
+_EDNS_REFUSALS = ("FORMERR", "SERVFAIL", "NOTIMP", "REFUSED", "BADVERS")
+"""The rcodes with which servers and middleboxes reject EDNS, unless they send nothing or garbage."""
+_UNRELATED = "a message that does not answer this question"
+
+
+class NameserverError(Exception):
+    """A nameserver gave no usable answer. The text says why, and what to do."""
+
+
+@dataclass(frozen=True)
+class Nameserver:
+    address: str
+    port: int
+
+    def __str__(self) -> str:
+        return f"[{self.address}]:{self.port}" if ":" in self.address else f"{self.address}:{self.port}"
+
+
+def require_dnspython() -> None:
+    """:raises MissingLibraryError: dnspython is missing or too old."""
+    try:
+        from dns.message import ChainTooLong  # new in 2.1
+    except ImportError:
+        raise MissingLibraryError("dnspython>=2.1", traceback.format_exc()) from None
+    del ChainTooLong
+
+
+def nameservers_of(config: Mapping[str, Any], attempt: int) -> list[Nameserver]:
+    """Return the configured nameservers, or those in resolv.conf. Each attempt starts with the next server.
+
+    :raises OptionError: an entry is not ``ip``, ``ip:port`` or ``[ipv6]:port``.
+    :raises DiscoveryError: none is configured, and resolv.conf has none either.
+    """
+    option, entries = "config.nameservers", config["nameservers"]
+    if entries is None:
+        option, entries = str(RESOLV_CONF), _read_resolv_conf("nameserver").nameservers
+    servers = [_parse_nameserver(f"{option}[{i}]", entry, config["port"]) for i, entry in enumerate(entries)]
+    if not servers:
+        raise DiscoveryError(f"{RESOLV_CONF} contains no nameserver: set config.nameservers")
+    first = attempt % len(servers)
+    return servers[first:] + servers[:first]
+
+
+def search_domains() -> list[str]:
+    """Return the search list in resolv.conf.
+
+    :raises DiscoveryError: resolv.conf cannot be read.
+    """
+    resolver = _read_resolv_conf("search", "domain")
+    return [name.to_text(omit_final_dot=True) for name in resolver.search or [resolver.domain] if len(name) > 1]
+
+
+def _read_resolv_conf(*keywords: str) -> Resolver:
+    """Read only the lines with these keywords, since dnspython rejects the whole file for one malformed line."""
+    require_dnspython()
+    import dns.exception
+    import dns.name
+    import dns.resolver
+
+    try:
+        with RESOLV_CONF.open(encoding="utf-8", errors="replace") as file:
+            lines = [line for line in file.readlines(_MAX_BYTES) if line.lstrip().startswith(keywords)]
+        resolver = dns.resolver.Resolver(configure=False)
+        resolver.domain = dns.name.root  # the default comes from the host name
+        with contextlib.suppress(dns.resolver.NoResolverConfiguration):  # no nameserver
+            resolver.read_resolv_conf(io.StringIO("".join(lines)))
+    except (OSError, ValueError, dns.exception.DNSException) as error:
+        problem = getattr(error, "strerror", None) or error
+        raise DiscoveryError(f"{RESOLV_CONF}: {problem}: set config.nameservers") from error
+    return resolver
+
+
+def _parse_nameserver(option: str, entry: str, default_port: int) -> Nameserver:
+    with_port = _WITH_PORT.fullmatch(entry)
+    address = (with_port["v6"] or with_port["v4"]) if with_port else entry
+    port = int(with_port["port"]) if with_port else default_port
+    try:
+        # Before Python 3.9, ipaddress rejects the zone of a link-local address.
+        ipaddress.ip_address(address.partition("%")[0])
+    except ValueError:
+        port = 0
+    if not 0 < port < 65536:
+        examples = "'10.0.0.53', '10.0.0.53:5353' or '[fd00::53]:5353'"
+        raise OptionError(option, f"{entry!r} is not an address such as {examples}")
+    return Nameserver(address, port)
+
+
+def exchange(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
+    """Return the nameserver's complete response, whatever its rcode, with each record in an RRset of its own.
+
+    A server that rejects EDNS is queried again without it (RFC 6891 section 6.2.2), within the same deadline.
+
+    :param deadline: a time of ``time.monotonic``.
+    :param tcp: skip UDP.
+    :raises NameserverError: no response to this query arrived in time, or only a truncated one.
+    """
+    import dns.flags
+    import dns.message
+
+    queries = [
+        dns.message.make_query(name, rdtype, use_edns=0, payload=_UDP_PAYLOAD),
+        dns.message.make_query(name, rdtype),
+    ]
+    started = time.monotonic()
+    if not tcp:
+        try:
+            response, query = _with_edns_fallback(_udp, server, queries, deadline)
+        except OSError as error:
+            raise NameserverError(f"UDP: {_reason(error, started)}: check config.nameservers and its port") from error
+        if not response.flags & dns.flags.TC:
+            return response
+        if query is queries[-1]:
+            queries = [query]
+    context = "TCP" if tcp else "the UDP answer is truncated, and TCP"
+    try:
+        response, _query = _with_edns_fallback(_tcp, server, queries, deadline)
+    except OSError as error:
+        raise NameserverError(f"{context}: {_reason(error, started)}: open TCP port {server.port} there") from error
+    except NameserverError as error:
+        raise NameserverError(f"{context}: {error}") from error
+    if response.flags & dns.flags.TC:
+        raise NameserverError("the answer is truncated even over TCP: it has too many records")
+    return response
+
+
+def _with_edns_fallback(
+    transport: Callable[[Nameserver, Sequence[Message], float], tuple[Message, Message]],
+    server: Nameserver,
+    queries: Sequence[Message],
+    deadline: float,
+) -> tuple[Message, Message]:
+    """Return a response and its query. If the query with EDNS is refused, any response to the plain query wins.
+
+    :param queries: the query with EDNS, unless the server is known to reject it, and then the plain query.
+    """
+    import dns.rcode
+
+    response, query = transport(server, queries, deadline)
+    if query is not queries[-1] and dns.rcode.to_text(response.rcode()) in _EDNS_REFUSALS:
+        with contextlib.suppress(OSError, NameserverError):
+            return transport(server, queries[-1:], deadline)
+    return response, query
+
+
+def _udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
+    """Send until a response arrives. Other packets are skipped, since anyone can send them.
+
+    Both such a packet and a timeout may mean that the server rejects EDNS. A timeout is more often a lost datagram, so
+    the first query is repeated once before the queries alternate.
+    """
+    skipped = ""
+    schedule: Iterator[Message] = itertools.chain(queries[:1], itertools.cycle(queries))
+    interval = min(_RESEND_AFTER, (deadline - time.monotonic()) / (len(queries) + 1))
+    family, *_rest, address = socket.getaddrinfo(server.address, server.port, flags=socket.AI_NUMERICHOST)[0]
+    with socket.socket(family, socket.SOCK_DGRAM) as sock:
+        sock.setblocking(False)
+        # On a connected socket the kernel drops packets from other hosts, and reports a closed port at once.
+        sock.connect(address)
+        while time.monotonic() < deadline:
+            sock.send(next(schedule).to_wire())
+            resend_at = min(time.monotonic() + interval, deadline)
+            while (timeout := resend_at - time.monotonic()) > 0:
+                try:
+                    return _receive(sock, queries, timeout)
+                except socket.timeout:
+                    break
+                except NameserverError as error:
+                    is_first, skipped = not skipped, str(error)
+                    if is_first and len(queries) > 1:
+                        schedule = itertools.cycle(queries[::-1])
+                        break
+    raise NameserverError(f"no answer but this: {skipped}") if skipped else socket.timeout()
+
+
+def _receive(sock: socket.socket, queries: Sequence[Message], timeout: float) -> tuple[Message, Message]:
+    """Receive one datagram, and return it with the query that it answers."""
+    import dns.message
+    import dns.query
+
+    with _translated_errors():
+        try:
+            response = dns.query.receive_udp(
+                sock, expiration=time.time() + timeout, one_rr_per_rrset=True, raise_on_truncation=True
+            )[0]
+        except dns.message.Truncated as error:  # it may end in the middle of a record
+            response = error.kwargs["message"]
+    for query in queries:
+        if query.is_response(response):
+            return response, query
+    raise NameserverError(_UNRELATED)
+
+
+def _tcp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
+    """Send the first query, and the next if the server closes the connection or its response is unreadable."""
+    import dns.query
+
+    query, *fallback = queries
+    try:
+        with _translated_errors():
+            timeout = deadline - time.monotonic()
+            return dns.query.tcp(query, server.address, timeout, server.port, one_rr_per_rrset=True), query
+    except (NameserverError, ConnectionResetError, BrokenPipeError):
+        if not fallback:
+            raise
+    return _tcp(server, fallback, deadline)
+
+
+@contextlib.contextmanager
+def _translated_errors() -> Iterator[None]:
+    """Turn each error of dnspython into a :class:`NameserverError` or an ``OSError``."""
+    import dns.exception
+    import dns.query
+
+    try:
+        yield
+    except OSError:
+        raise
+    except dns.exception.Timeout:
+        raise socket.timeout from None
+    except EOFError:
+        raise NameserverError("it closed the TCP connection before the end of its answer") from None
+    except dns.query.BadResponse:
+        raise NameserverError(_UNRELATED) from None
+    except Exception as error:  # whatever the parser trips over, the message is garbage
+        raise NameserverError(f"data that is not a DNS message ({type(error).__name__})") from error
+
+
+def _reason(error: OSError, started: float) -> str:
+    if isinstance(error, socket.timeout):
+        return f"no answer in {time.monotonic() - started:.1f} s"
+    return error.strerror or str(error)

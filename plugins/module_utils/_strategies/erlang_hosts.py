@@ -1,0 +1,205 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Strategy ``erlang_hosts``: every node that is registered with the epmd of a host in ``.hosts.erlang``."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import os
+import re
+import shutil
+import stat
+from typing import Any, Iterator, Mapping, Optional, Sequence, Tuple, Union
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import decode_file
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    DiscoveryError,
+    OptionError,
+    UnreachableError,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name, same_text
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    port,
+    seconds,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.local_epmd import nodes_of
+
+OPTIONS = StrategyOptions({"hosts_file": Option("path"), "epmd_port": port(4369), "timeout": seconds(5.0)})
+
+
+_MAX_CONCURRENT = 256
+
+EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
+"""The names and distribution ports that one epmd lists, or why the query failed."""
+
+
+def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
+    """Query the epmd of each host in the file.
+
+    :raises DiscoveryError: the hosts file is missing, malformed or empty.
+    """
+    hosts = hosts_in(config["hosts_file"])
+    answers = asyncio.run(_query_hosts(hosts, config["epmd_port"], config["timeout"]))
+    return discovery_of(dict(zip(hosts, answers)))
+
+
+def discovery_of(answers: Mapping[str, EpmdAnswer]) -> Discovery:
+    """Combine the answers, keyed by host, into a discovery."""
+    nodes: list[Node] = []
+    reasons: list[str] = []
+    for host, answer in answers.items():
+        if isinstance(answer, str):
+            reasons.append(f"host {host}: {answer}")
+            continue
+        found, left_out = nodes_of(host, host, answer)
+        nodes += found
+        reasons += [f"host {host}: {reason}" for reason in left_out]
+    if not reasons:
+        return Discovery.complete(nodes)
+    if all(isinstance(answer, str) for answer in answers.values()):
+        return Discovery.failed(reasons)
+    return Discovery.partial(nodes, reasons)
+
+
+async def _query_hosts(hosts: Sequence[str], epmd_port: int, timeout: float) -> list[EpmdAnswer]:
+    slots = asyncio.Semaphore(_MAX_CONCURRENT)
+
+    async def query(host: str) -> EpmdAnswer:
+        async with slots:
+            try:
+                return await epmd.names(host, epmd_port, timeout)
+            except UnreachableError as error:
+                return str(error)
+
+    return await asyncio.gather(*map(query, hosts))
+
+
+_MAX_BYTES = 1024 * 1024
+_MAX_HOSTS = 4096
+_NOT_FOUND = (errno.ENOENT, errno.ENOTDIR)
+
+
+def hosts_in(given: Optional[str]) -> list[str]:
+    """Return the distinct hosts of a hosts file, in order.
+
+    :param given: the file; None for the first ``.hosts.erlang`` in the search path of Erlang's ``net_adm``.
+    :raises DiscoveryError: there is no such file, it can't be read, it names no host, or contains something else.
+    """
+    places = [given] if given else [os.path.join(place, NAME) for place in _search_path()]
+    for path in places:
+        content = _read_file(path)
+        if content is not None:
+            return _parse_file(path, content)
+    raise DiscoveryError(f"there is no {' and no '.join(places)}: write it, or name another file in config.hosts_file")
+
+
+def _search_path() -> Iterator[str]:
+    yield os.getcwd()
+    home = os.path.expanduser("~")
+    if os.path.isabs(home):
+        yield home
+    root = _erlang_root()
+    if root:
+        yield root
+
+
+def _erlang_root() -> Optional[str]:
+    """The directory of ``code:root_dir/0``: ``erl`` on the path leads to its ``bin``, next to which is ``erts-…``."""
+    erl = shutil.which("erl")
+    if not erl:
+        return None
+    directory, name = os.path.split(os.path.dirname(os.path.realpath(erl)))
+    try:
+        is_root = name == "bin" and any(entry.startswith("erts-") for entry in os.listdir(directory))
+    except OSError:
+        return None
+    return directory if is_root else None
+
+
+def _read_file(path: str) -> Optional[bytes]:
+    """Return the content of the file, or None if it does not exist."""
+    try:
+        with open(path, "rb", opener=_open_nonblocking) as file:
+            if not stat.S_ISREG(os.fstat(file.fileno()).st_mode):
+                raise DiscoveryError(f"{path} is not a file")
+            content = file.read(_MAX_BYTES + 1)
+    except OSError as error:
+        if error.errno in _NOT_FOUND:
+            return None
+        raise DiscoveryError(f"{path} cannot be read: {error.strerror or error}") from None
+    except ValueError as error:  # a NUL character
+        raise DiscoveryError(f"{path!r} is not the name of a file: {error}") from None
+    if len(content) > _MAX_BYTES:
+        raise DiscoveryError(f"{path} is larger than {_MAX_BYTES >> 20} MiB")
+    return content
+
+
+def _open_nonblocking(path: str, flags: int) -> int:
+    """Open without blocking: a FIFO may have no writer."""
+    return os.open(path, flags | os.O_NONBLOCK)
+
+
+def _parse_file(path: str, content: bytes) -> list[str]:
+    try:
+        # Whatever encoding the comments have, the names of hosts are ASCII.
+        hosts = parse(decode_file(content))
+    except DiscoveryError as error:
+        raise DiscoveryError(f"{path}, {error}") from None
+    if not hosts:
+        raise DiscoveryError(f"{path} names no host")
+    if len(hosts) > _MAX_HOSTS:
+        raise DiscoveryError(f"{path} names {len(hosts)} hosts, and {_MAX_HOSTS} are the most")
+    return hosts
+
+
+NAME = ".hosts.erlang"
+
+# As in Erlang's scanner, a dot ends a term only if a blank, a comment or the end of the file follows.
+_BLANKS = re.compile(r"(?:[\x00-\x20]+|%[^\n]*)*")
+_HOST = re.compile(r"'(?P<atom>[^'\\\n]*)'|\"(?P<string>[^\"\\\n]*)\"|(?P<word>[a-z][A-Za-z0-9_@]*)")
+_DOT = re.compile(r"\.(?=[\x00-\x20%]|\Z)")
+
+
+def parse(text: str) -> list[str]:
+    """Parse the distinct hosts as ``file:consult/1`` does: each is an atom or a string, followed by a dot.
+
+    :raises DiscoveryError: it is not a list of hosts, or has one in two spellings, of which each would make nodes of
+        its own. The text names the line and does not show its content, since a wrong file may contain a secret.
+    """
+    hosts: dict[str, str] = {}
+    places: dict[str, int] = {}
+    at = _skip(text, 0)
+    while at < len(text):
+        host = _HOST.match(text, at)
+        if host is None:
+            raise DiscoveryError(f"{_line(text, at)}: expected the name of a host such as 'a.example.net' in quotes")
+        dot = _DOT.match(text, _skip(text, host.end()))
+        if dot is None:
+            raise DiscoveryError(f"{_line(text, at)}: the name is not followed by a dot, or is not in quotes")
+        name = host[str(host.lastgroup)]
+        try:
+            check_node_name(NAME, f"name@{name}")
+        except OptionError:
+            raise DiscoveryError(f"{_line(text, at)}: this is not the name of a host") from None
+        key = same_text(name)
+        places.setdefault(key, at)
+        if hosts.setdefault(key, name) != name:
+            other = _line(text, places[key])
+            raise DiscoveryError(f"{_line(text, at)}: this is the host of {other} in another spelling: leave out one")
+        at = _skip(text, dot.end())
+    return list(hosts.values())
+
+
+def _skip(text: str, at: int) -> int:
+    blanks = _BLANKS.match(text, at)
+    return blanks.end() if blanks else at
+
+
+def _line(text: str, at: int) -> str:
+    return f"line {text.count(chr(10), 0, at) + 1}"

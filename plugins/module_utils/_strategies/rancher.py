@@ -1,0 +1,249 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Strategy ``rancher``: the containers of this container's own service, from Rancher's metadata service.
+
+https://rancher.com/docs/rancher/v1.6/en/rancher-services/metadata-service/
+"""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import json
+import re
+import socket
+from typing import Any, Mapping, Optional, Sequence
+from urllib.parse import urlsplit
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import within
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import ip_of, name_of, text_of, why_no_host
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
+    NODE_STATES,
+    NOT_READY,
+    READY,
+    TERMINATING,
+    Discovery,
+    Node,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    basename,
+    seconds,
+)
+
+OPTIONS = StrategyOptions(
+    {
+        "host": Option(default="http://rancher-metadata"),
+        "include_not_ready": Option("bool", True),
+        "node_basename": basename(),
+        "timeout": seconds(5.0),
+    },
+    source=("host", "node_basename"),
+)
+
+
+_PATH = "/latest/self/service"
+_MAX_BYTES = 32 * 1024 * 1024
+_REDIRECTED = "; a redirect is not followed, since the service tells by who asks which containers are meant"
+_HINTS = {
+    **dict.fromkeys((301, 302, 303, 307, 308), _REDIRECTED),
+    404: "; it knows the service only of those who ask from a container in Rancher's managed network",
+}
+
+
+def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
+    """
+    :param attempt: has no effect: there is one metadata service.
+    :raises OptionError: ``host`` is not a URL of a metadata service.
+    :raises DiscoveryError: it gives no answer, or not that of a metadata service.
+    """
+    _check_host(config["host"])
+    url = config["host"].rstrip("/") + _PATH
+    try:
+        return parse(config["node_basename"], _decode_json(_RancherExchange(url).body(config["timeout"])))
+    except DiscoveryError as error:
+        raise DiscoveryError(f"{url}: {error}") from None
+
+
+def _check_host(host: str) -> None:
+    try:
+        parts = urlsplit(host)
+        is_url = parts.scheme == "http" and bool(parts.hostname) and parts.port != 0
+    except ValueError:
+        is_url = False
+    if "@" in host:
+        raise OptionError("config.host", "has a user in it, and the metadata service knows none")
+    if not is_url or not re.fullmatch(r"[!-~]+", host) or "?" in host or "#" in host:
+        raise OptionError("config.host", f"{host!r} is not a URL such as 'http://rancher-metadata'")
+
+
+def _decode_json(body: bytes) -> Any:
+    try:
+        return json.loads(body)
+    except (ValueError, RecursionError):
+        raise DiscoveryError(
+            f"the answer is not JSON ({len(body)} bytes): is this Rancher's metadata service?"
+        ) from None
+
+
+class _RancherExchange:
+    """One request and its answer.
+
+    It uses no proxy and follows no redirect: the service derives from the client's address which containers are meant.
+    """
+
+    def __init__(self, url: str) -> None:
+        self._url = urlsplit(url)
+        self._sock: Optional[socket.socket] = None
+
+    def body(self, timeout: float) -> bytes:
+        """
+        :raises DiscoveryError: there is no complete answer in so many seconds, or it is not 200.
+        """
+        try:
+            return within(timeout, lambda: self._request(timeout), self._abort)
+        except (TimeoutError, socket.timeout):
+            raise DiscoveryError(f"no complete answer within {timeout:g} s (config.timeout)") from None
+        except http.client.IncompleteRead:
+            raise DiscoveryError("the answer is cut off") from None
+        except http.client.HTTPException as error:
+            raise DiscoveryError(f"what answers does not speak HTTP ({type(error).__name__})") from None
+        except UnicodeError:
+            raise DiscoveryError("this is not the name of a host; check config.host") from None
+        except OSError as error:
+            raise DiscoveryError(f"{error.strerror or error}; check config.host") from None
+
+    def _request(self, timeout: float) -> bytes:
+        connection = http.client.HTTPConnection(str(self._url.hostname), self._url.port or 80, timeout=timeout)
+        with contextlib.closing(connection):
+            connection.connect()
+            self._sock = connection.sock
+            connection.request("GET", self._url.path, headers={"Accept": "application/json"})
+            with connection.getresponse() as response:
+                return _read_body(response)
+
+    def _abort(self) -> None:
+        """Wake the thread, should it still wait for a byte."""
+        if self._sock is not None:
+            with contextlib.suppress(OSError):
+                self._sock.shutdown(socket.SHUT_RDWR)
+
+
+def _read_body(response: http.client.HTTPResponse) -> bytes:
+    if response.status != 200:
+        raise DiscoveryError(f"answered {response.status}{_HINTS.get(response.status, '')}")
+    body = response.read(_MAX_BYTES + 1)
+    if len(body) > _MAX_BYTES:
+        raise DiscoveryError(f"the answer is larger than {_MAX_BYTES >> 20} MiB")
+    # A read of so many bytes does not tell that the answer ended before its length.
+    missing: Optional[int] = response.length
+    if missing:
+        raise http.client.IncompleteRead(body, missing)
+    return body
+
+
+_STOPPED = "stopped"
+_STOPPING = "stopping"
+_RUNNING = ("running", "updating-running")
+# Null is the health of a container without a health check.
+_HEALTHY = (None, "healthy", "updating-healthy")
+_ATTRIBUTES = ("name", "uuid", "host_uuid", "state", "health_state")
+
+
+def parse(basename: Optional[str], service: Any) -> Discovery:
+    """
+    :param service: the decoded answer to ``self/service``.
+    :raises DiscoveryError: it is no service with containers of which one at least is not stopped.
+    """
+    nodes: list[Node] = []
+    problems: list[str] = []
+    for container in _not_stopped(service):
+        try:
+            nodes.append(_node(basename, container))
+        except _Unusable as problem:
+            problems.append(str(problem))
+    nodes, shared = _deduplicate(nodes)
+    problems += shared
+    if not problems:
+        return Discovery.complete(nodes)
+    return Discovery.partial(nodes, problems) if nodes else Discovery.failed(problems)
+
+
+def _deduplicate(nodes: Sequence[Node]) -> tuple[list[Node], list[str]]:
+    """Keep, for each name, the node that is most likely to stay.
+
+    :returns: the nodes, and a problem for each name that several staying containers share.
+    """
+    by_name: dict[str, list[Node]] = {}
+    for node in nodes:
+        by_name.setdefault(node.name, []).append(node)
+    shared = []
+    for name, namesakes in by_name.items():
+        namesakes.sort(key=lambda node: NODE_STATES.index(node.state))
+        staying = sum(node.state != TERMINATING for node in namesakes)
+        if staying > 1:
+            shared.append(
+                f"{staying} containers have the address of {name!r}, and nodes with one name count as one node"
+            )
+    return [namesakes[0] for namesakes in by_name.values()], shared
+
+
+class _Unusable(Exception):
+    """Why a container gives no node."""
+
+
+def _not_stopped(service: Any) -> list[Mapping[str, Any]]:
+    containers = [container for container in _containers(service) if container["state"] != _STOPPED]
+    if not containers:
+        raise DiscoveryError("the answer has stopped containers only, and the container that asks is running")
+    return containers
+
+
+def _containers(service: Any) -> list[Mapping[str, Any]]:
+    containers = service.get("containers") if isinstance(service, dict) else None
+    if not containers:
+        # The caller is a container of the service, so a valid list is never empty.
+        raise DiscoveryError("the answer is not a service with containers")
+    if not isinstance(containers, list) or not all(_is_container(container) for container in containers):
+        raise DiscoveryError("the answer's containers are not what the metadata service has (name, state, ips)")
+    return containers
+
+
+def _is_container(value: Any) -> bool:
+    if not isinstance(value, dict) or not isinstance(value.get("state"), str):
+        return False
+    ips = value.get("ips")
+    if ips is not None and not (isinstance(ips, list) and all(isinstance(ip, str) for ip in ips)):
+        return False
+    return all(value.get(key) is None or isinstance(value[key], str) for key in _ATTRIBUTES)
+
+
+def _node(basename: Optional[str], container: Mapping[str, Any]) -> Node:
+    """
+    :raises _Unusable: it has no address that a node can have.
+    """
+    subject = f"container {str(container.get('name') or container.get('uuid'))[:80]!r} ({container['state'][:80]})"
+    ips = container.get("ips")
+    if not ips:
+        raise _Unusable(f"{subject} has no address")
+    try:
+        ip = ip_of(ips[0])
+    except ValueError:
+        raise _Unusable(f"{subject}: {ips[0][:80]!r} is not an address") from None
+    address = text_of(ip)
+    problem = why_no_host(ip)
+    if problem:
+        raise _Unusable(f"{subject}: {address}: {problem}")
+    name = name_of("Rancher", basename, address)
+    attributes = {f"container_{key}" if key == "name" else key: container.get(key) for key in _ATTRIBUTES}
+    return Node(name, address, _state(container), attributes)
+
+
+def _state(container: Mapping[str, Any]) -> str:
+    state = container["state"]
+    if state == _STOPPING:
+        return TERMINATING
+    return READY if state in _RUNNING and container.get("health_state") in _HEALTHY else NOT_READY
