@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import (
     POLICY_SPEC,
     check_protect,
     policy_of,

@@ -9,19 +9,15 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.driver import check_taken
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DEFAULT_DRIVER
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import (
     POLICY_SPEC,
     check_protect,
     policy_of,
     policy_warnings,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import (
-    DEFAULT_DRIVER,
-    pause_of,
-    watch_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks.options import OPTIONS
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_taken, pause_of, watch_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks import OPTIONS
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of

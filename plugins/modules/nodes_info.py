@@ -157,7 +157,7 @@ notes:
   sample: []
 """
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import DISCOVERY_SPEC
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DISCOVERY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, PARTIAL

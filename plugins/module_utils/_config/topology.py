@@ -1,115 +1,52 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The options of a topology: their argument spec, and the one validator, by which what passed the spec becomes a
-:class:`Topology`, or an error that names the option."""
+"""Validates the parameters of a topology, and returns a :class:`Topology` or an error that names the option."""
 
 from __future__ import annotations
 
-from typing import Any, Callable, Collection, Mapping, Optional
+from typing import Any, Collection, Mapping, Optional
 
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.section import check_values, filled_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of, time_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DEFAULT_DRIVER
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import (
+    check_protect,
+    policy_of,
+    policy_warnings,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, list_of, time_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import (
+    HAS_PORT,
+    check_node_name,
+    why_not_a_host,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     CALLS,
+    DURATION,
+    FENCE,
+    DriverOptions,
+    Option,
     Options,
     Source,
-    Spec,
     Topology,
     check_known,
+    check_own,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
 AUTO = "auto"
-DEFAULT_DRIVER = "erlang"
 BUSY = "busy"
-"""What a run is that changed nothing since another one did."""
-
-
-def discovery_spec(config: Spec) -> dict[str, dict[str, Any]]:
-    """The spec of what a discovery needs.
-
-    :param config: the spec of ``config``.
-    """
-    return {
-        "topology": {"type": "str", "default": "default"},
-        "strategy": {"type": "str", "required": True},
-        "config": {"type": "dict", "default": {}, "options": config},
-    }
-
-
-def topology_spec(config: Spec, driver_config: Spec, policy: Spec) -> dict[str, dict[str, Any]]:
-    """The spec of a whole topology."""
-    return {
-        **discovery_spec(config),
-        "driver": {"type": "str", "default": DEFAULT_DRIVER},
-        "driver_config": {"type": "dict", "default": {}, "options": driver_config},
-        **{call: {"type": "list", "elements": "raw"} for call in CALLS},
-        "memory": {"type": "str"},
-        "paused_until": {"type": "str"},
-        "policy": {"type": "dict", "default": {}, "apply_defaults": True, "options": policy},
-    }
-
-
-def discovery_spec_for(params: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
-    """The spec for these ``strategy`` and ``config``.
-
-    It has the options of all strategies where ``config`` has others than those of the chosen one, or where it is not
-    known which one is chosen.
-    """
-    return discovery_spec(_config_spec(params))
-
-
-def topology_spec_for(params: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
-    """The same with ``driver``, ``driver_config`` and ``policy``: the options of those alone that are given."""
-    return topology_spec(_config_spec(params), _driver_config_spec(params), _policy_spec(params))
-
-
-def _config_spec(params: Mapping[str, Any]) -> Spec:
-    given = params.get("config")
-    own = _spec_of(params.get("strategy"), given, strategies.NAMES, strategies.options_of) if given else {}
-    if own is not None:
-        return own
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.merged import CONFIG_SPEC
-
-    return CONFIG_SPEC
-
-
-def _driver_config_spec(params: Mapping[str, Any]) -> Spec:
-    given = params.get("driver_config")
-    if not given:
-        return {}
-    from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-
-    own = _spec_of(params.get("driver") or DEFAULT_DRIVER, given, drivers.NAMES, drivers.options_of)
-    if own is not None:
-        return own
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.merged import DRIVER_CONFIG_SPEC
-
-    return DRIVER_CONFIG_SPEC
-
-
-def _policy_spec(params: Mapping[str, Any]) -> Spec:
-    if not params.get("policy"):
-        return {}
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import POLICY_SPEC
-
-    return POLICY_SPEC
-
-
-def _spec_of(chosen: Any, given: Any, known: Collection[str], options_of: Callable[[str], Options]) -> Optional[Spec]:
-    """The spec of the chosen one's options, None if it does not have all that are given."""
-    if chosen not in known or not isinstance(given, Mapping):
-        return None
-    spec = options_of(chosen).spec
-    return spec if given.keys() <= spec.keys() else None
+"""The value of ``fail_on`` for a run that changed nothing because another run held the lock."""
+_OPTIONAL_FEATURES = {**{call: call for call in CALLS}, FENCE: f"policy.{FENCE}"}
+"""The paths of the options that only some drivers support."""
 
 
 def source_of(params: Mapping[str, Any]) -> Source:
-    """The discovery half of a topology.
+    """Validate the discovery options of a topology.
 
     :param params: ``topology``, ``strategy`` and ``config``, as the argument spec returns them.
     :raises OptionError: an option is unknown, missing, or has a value that the strategy doesn't take.
@@ -117,54 +54,46 @@ def source_of(params: Mapping[str, Any]) -> Source:
     strategy = params["strategy"]
     check_known("strategy", strategy, strategies.NAMES)
     options = strategies.options_of(strategy)
-    config = filled_in("config", strategy, options, params.get("config") or {})
-    check_values("config", options, config)
+    config = _with_defaults("config", strategy, options, params.get("config") or {})
+    _check_ranges("config", options, config)
     return Source(params.get("topology") or "default", strategy, options.together(config), options.authoritative)
 
 
 def topology_of(params: Mapping[str, Any]) -> Topology:
-    """The whole topology.
+    """Validate all options of a topology.
 
     :param params: what the argument spec returns.
     :raises OptionError: see :func:`source_of`.
     """
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.driver import (
-        calls_of,
-        driver_config_of,
-        require_names,
-    )
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy import (
-        check_protect,
-        policy_of,
-        policy_warnings,
-    )
-    from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 
     source = source_of(params)
-    own = strategies.options_of(source.strategy)
+    strategy_options = strategies.options_of(source.strategy)
     driver = params.get("driver") or DEFAULT_DRIVER
     check_known("driver", driver, drivers.NAMES)
     options = drivers.options_of(driver)
-    driver_config = driver_config_of(driver, options, params)
-    require_names(driver, options, source)
-    options.check_source(driver_config, source.strategy, own)
-    meant = driver_config[options.other_driver] if options.other_driver else None
-    policy = policy_of(params.get("policy") or {}, source.config, own.may_lack_live, options.keeps_table)
+    driver_config = _with_defaults("driver_config", driver, options, params.get("driver_config") or {})
+    check_taken(f"driver {driver!r}", options, params)
+    _check_ranges("driver_config", options, driver_config)
+    _check_node_names(driver, options, source)
+    options.check_source(driver_config, source.strategy, strategy_options)
+    preset = driver_config[options.other_driver] if options.other_driver else None
+    policy = policy_of(params.get("policy") or {}, source.config, strategy_options.may_lack_live, options.keeps_table)
     check_protect(policy.protect, options.erlang_names)
-    used = drivers.options_of(meant or driver).policy
+    used = drivers.options_of(preset or driver).policy
     return Topology(
         source,
-        meant or driver,
-        drivers.options_of(meant).own(driver_config) if meant else driver_config,
+        preset or driver,
+        drivers.options_of(preset).own(driver_config) if preset else driver_config,
         policy,
-        **calls_of(options, params),
+        **{call: _unless_builtin(options, call, params.get(call)) for call in CALLS},
         paused_until=pause_of(params.get("paused_until")),
-        warnings=tuple(policy_warnings(policy, f"driver {meant or driver!r}", used)),
+        warnings=tuple(policy_warnings(policy, f"driver {preset or driver!r}", used)),
     )
 
 
 def watch_of(given: Any) -> Optional[bool]:
-    """
+    """Parse the option ``watch``.
+
     :returns: None for ``auto``, which watches where the source can be watched.
     :raises OptionError: it is neither ``auto`` nor a boolean as Ansible writes it.
     """
@@ -182,21 +111,123 @@ def fail_on_of(given: Collection[str]) -> list[str]:
     :raises OptionError: a word is neither a verdict nor ``busy``.
     """
     words = list_of(given)
-    if not words:
-        return words
     known = (*VERDICTS, BUSY)
     for word in words:
         if word not in known:
-            from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
-
             hint = did_you_mean(str(word), known)
             raise OptionError("fail_on", f"{word!r} is none of {', '.join(known)}{hint}")
     return words
 
 
 def pause_of(given: Optional[str]) -> Optional[float]:
-    """The option ``paused_until``, in seconds since 1970.
+    """Parse the option ``paused_until`` into seconds since 1970.
 
-    :raises OptionError: it is no time.
+    :raises OptionError: the value is not a time.
     """
     return time_of("paused_until", given) if given else None
+
+
+def _with_defaults(path: str, chosen: str, options: Options, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the value of every option: parsed if it is given, otherwise its default.
+
+    :raises OptionError: an option is unknown, missing, cannot be parsed, or is not one of its choices.
+    """
+    values = {key: value for key, value in given.items() if value is not None}
+    check_own(path, chosen, options, values)
+    for key, option in options.options.items():
+        if option.required and key not in values:
+            raise OptionError(f"{path}.{key}", f"is required by {chosen!r}")
+    return {
+        key: _parsed(f"{path}.{key}", option, values[key]) if key in values else option.default
+        for key, option in options.options.items()
+    }
+
+
+def _parsed(path: str, option: Option, value: Any) -> Any:
+    if option.type == DURATION:
+        return duration_of(path, value)
+    if option.type == "list" and isinstance(value, list):
+        # A blank entry may be a node whose template gave nothing, so it is not dropped.
+        for index, entry in enumerate(value):
+            if isinstance(entry, str) and not list_of([entry], at_blanks=False):
+                raise OptionError(f"{path}[{index}]", "is empty: fill it in, or remove it and its comma")
+        value = list_of(value, at_blanks=False)
+    for one in (value if isinstance(value, list) else [value]) if option.choices else ():
+        if one not in option.choices:
+            raise OptionError(path, f"{one!r} is not one of {', '.join(option.choices)}")
+    return value
+
+
+def _check_ranges(path: str, options: Options, values: Mapping[str, Any]) -> None:
+    """Check the range of each value.
+
+    :raises OptionError: a value is empty or out of its range.
+    """
+    for key, option in options.options.items():
+        value = values[key]
+        if value is None:
+            continue
+        if not option.may_be_empty and (value == "" or value == []):
+            raise OptionError(f"{path}.{key}", "is empty")
+        option.check(f"{path}.{key}", value)
+
+
+def _check_node_names(driver: str, options: DriverOptions, source: Source) -> None:
+    """Check that the source yields node names of the form that the driver needs."""
+    config = source.config
+    has_basename = config.get("node_basename") or config.get("node_basename_label")
+    if options.erlang_names and "node_basename" in config and not has_basename:
+        raise OptionError("config.node_basename", f"is required by driver {driver!r}")
+    for index, entry in enumerate(config.get("nodes") or ()):
+        option = f"config.nodes[{index}]"
+        node = entry if isinstance(entry, Mapping) else {"name": entry}
+        if options.erlang_names:
+            check_node_name(option, node.get("name"))
+        # With an address of its own the node answers by its real name, and the planner keeps it.
+        if (options.erlang_names or options.keeps_table) and not node.get("address"):
+            _check_host(option, str(node.get("name")), options.erlang_names)
+
+
+def _check_host(option: str, name: str, is_erlang: bool) -> None:
+    problem = why_not_a_host(name.rpartition("@")[2])
+    # The driver etcd itself reports a node with a port, and keeps its member.
+    if problem and (is_erlang or problem != HAS_PORT):
+        port = ", and the port in driver_config.port" if problem == HAS_PORT else ""
+        example = "app@10.0.0.1" if is_erlang else "10.0.0.1"
+        raise OptionError(option, f"the host in {name!r} {problem}: write the node as {example}{port}")
+
+
+def check_taken(driver: str, options: DriverOptions, params: Mapping[str, Any]) -> None:
+    """Reject the options that the driver does not support, or that cannot be combined.
+
+    :param driver: the driver's name as messages show it.
+    :param params: ``connect``, ``disconnect``, ``list_nodes``, ``policy`` and ``driver_config``, as far as known.
+    :raises OptionError: the topology sets such an option.
+    """
+    for word in _OPTIONAL_FEATURES:
+        if word not in options.takes and _value_at(word, params) is not None:
+            choices = ", ".join(map(_path, options.takes)) or "none of its kind"
+            raise OptionError(_path(word), f"is not for {driver} (which supports {choices}): leave it out")
+    for reason, without in options.instead.items():
+        value = _unless_builtin(options, reason, _value_at(reason, params))
+        for word in without if value is not None else ():
+            if _value_at(word, params) is not None:
+                given = f"{_path(reason)} {value!r}" if isinstance(value, str) else _path(reason)
+                raise OptionError(_path(word), f"cannot be combined with {given}: leave one of them out")
+
+
+def _value_at(word: str, params: Mapping[str, Any]) -> Any:
+    """Return the value of an option, or None if it is unset or false."""
+    found: Any = params
+    for key in _path(word).split("."):
+        found = (found or {}).get(key)
+    return None if found is False else found
+
+
+def _path(word: str) -> str:
+    return _OPTIONAL_FEATURES.get(word) or f"driver_config.{word}"
+
+
+def _unless_builtin(options: DriverOptions, key: str, value: Any) -> Any:
+    """Return the value, or None if it only spells out the driver's built-in behaviour."""
+    return None if key in options.own_way and value == options.own_way[key] else value

@@ -1,73 +1,42 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The entry point of all drivers, as ``_strategies/registry.py`` is of the strategies."""
+"""The drivers by name."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Callable
+from typing import Callable, Mapping
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd import driver as ejabberd
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import driver as erlang
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import driver as etcd
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import driver as exec_driver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import driver as rabbitmq
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Topology
 
-if TYPE_CHECKING:  # who asks for options alone does not need it
-    from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
-
-NAMES = ("erlang", "ejabberd", "etcd", "exec", "rabbitmq")
+_DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
+    "erlang": (erlang.ErlangDriver, erlang.OPTIONS),
+    "ejabberd": (ejabberd.EjabberdDriver, ejabberd.OPTIONS),
+    "etcd": (etcd.EtcdDriver, etcd.OPTIONS),
+    "exec": (exec_driver.ExecDriver, exec_driver.OPTIONS),
+    "rabbitmq": (rabbitmq.RabbitDriver, rabbitmq.OPTIONS),
+}
+NAMES = tuple(_DRIVERS)
 
 
 def driver_for(topology: Topology) -> Driver:
-    """The topology's driver. It has opened no connection yet.
+    """Create the topology's driver. No connection is opened yet.
 
-    :raises OptionError: an option turns out to be wrong only when it is used, such as a cookie file.
+    :raises OptionError: an option is invalid in a way that shows only now, such as an unreadable cookie file.
     """
-    return class_of(topology.driver)(topology)
-
-
-def class_of(driver: str) -> Callable[[Topology], Driver]:
-    """What makes a driver of that name. Everything of it is loaded then."""
-    if driver == "erlang":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import driver as erlang
-
-        return erlang.ErlangDriver
-    if driver == "ejabberd":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd import driver as ejabberd
-
-        return ejabberd.EjabberdDriver
-    if driver == "etcd":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import driver as etcd
-
-        return etcd.EtcdDriver
-    if driver == "exec":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import driver as exec_driver
-
-        return exec_driver.ExecDriver
-    if driver == "rabbitmq":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import driver as rabbitmq
-
-        return rabbitmq.RabbitDriver
-    raise ValueError(driver)
+    create, _options = _DRIVERS[topology.driver]
+    return create(topology)
 
 
 def options_of(driver: str) -> DriverOptions:
-    """What the driver takes. It loads nothing else of the driver."""
-    if driver == "erlang":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import options as erlang
-
-        return erlang.OPTIONS
-    if driver == "ejabberd":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd import options as ejabberd
-
-        return ejabberd.OPTIONS
-    if driver == "etcd":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import options as etcd
-
-        return etcd.OPTIONS
-    if driver == "exec":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import options as exec_driver
-
-        return exec_driver.OPTIONS
-    if driver == "rabbitmq":
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import options as rabbitmq
-
-        return rabbitmq.OPTIONS
-    raise ValueError(driver)
+    """Return the options that a driver declares."""
+    if driver not in _DRIVERS:
+        raise ValueError(driver)
+    _create, options = _DRIVERS[driver]
+    return options

@@ -11,6 +11,7 @@ from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Seque
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_basename
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
 
 Spec = Mapping[str, Mapping[str, Any]]
 """An argument spec, as Ansible has it."""
@@ -174,8 +175,6 @@ def check_known(option: str, value: Any, known: Collection[str]) -> None:
     :raises OptionError: there is no strategy, or no driver, of that name.
     """
     if value not in known:
-        from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
-
         hint = did_you_mean(str(value), known)
         raise OptionError(option, f"{value!r} is unknown, choose one of {', '.join(sorted(known))}{hint}")
 
@@ -187,8 +186,6 @@ def check_own(option: str, chosen: str, options: Options, given: Iterable[str]) 
     """
     for key in sorted(given):
         if key not in options.names:
-            from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
-
             choices = ", ".join(sorted(options.names)) or "none"
             problem = f"is not an option of {chosen!r} (its options: {choices})"
             hint = did_you_mean(key, options.names, f"{option}.")

@@ -16,7 +16,7 @@ from importlib import import_module
 from typing import Any
 
 from ansible.plugins.loader import lookup_loader, test_loader
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import DEFAULT_DRIVER
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DEFAULT_DRIVER
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import MissingLibraryError
 
 _strategies: set[str] = set()
@@ -33,7 +33,7 @@ def expect(variables: Mapping[str, Any]) -> None:
 
 def load_runs() -> None:
     """Load what the modules ``membership`` and ``membership_info`` import only when they run."""
-    for name in ("_config.driver", "_reconcile.explain", "_reconcile.pace", "_reconcile.runs"):
+    for name in ("_reconcile.explain", "_reconcile.pace", "_reconcile.runs"):
         import_module(f"ansible_collections.selfheal.cluster.plugins.module_utils.{name}")
 
 
@@ -67,7 +67,7 @@ def load() -> None:
 
     for driver in _drivers.intersection(drivers.NAMES):
         with suppress(ImportError, MissingLibraryError):
-            drivers.class_of(driver)
+            drivers.options_of(driver)
     # What the templates of a topology and of its playbook take.
     for name in ("ansible.builtin.file", "ansible.builtin.varnames"):
         lookup_loader.get(name, class_only=True)

@@ -14,8 +14,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks.driver import TaskDriver, Tasks
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks.views import observation_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks import TaskDriver, Tasks, observation_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted, RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation

@@ -18,13 +18,11 @@ from ansible.module_utils.datatag import native_type_name
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import (
     DEFAULT_DRIVER,
-    fail_on_of,
-    topology_spec,
-    topology_spec_for,
-    watch_of,
+    TOPOLOGY_SPEC,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, watch_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, check_known, check_own
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
@@ -55,7 +53,7 @@ _OF_THE_ROLE: dict[str, dict[str, Any]] = {
 }
 _TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 TOPOLOGY_KEYS: dict[str, dict[str, Any]] = {
-    **{key: option for key, option in topology_spec({}, {}, {}).items() if key != "topology"},
+    **{key: option for key, option in TOPOLOGY_SPEC.items() if key != "topology"},
     **_OF_THE_ROLE,
 }
 """The options of a topology in the file: those of the module ``membership``, and those that only the role has. What
@@ -122,7 +120,7 @@ def check_keys(topology: str, options: Any) -> None:
         _check_chosen(options, _literals(options))
     except OptionError as error:
         raise PluginError(f"topology {topology!r}: {error}", error.option) from None
-    for key, option in {**topology_spec_for(options), **_OF_THE_ROLE}.items():
+    for key, option in {**TOPOLOGY_SPEC, **_OF_THE_ROLE}.items():
         if "options" in option and isinstance(options.get(key), Mapping):
             _check_keys(topology, f"{key}.", options[key], option["options"])
 
@@ -145,8 +143,8 @@ def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     fail_on = known.get("fail_on") or ()
     fail_on_of([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASKS):
-        from ansible_collections.selfheal.cluster.plugins.module_utils._config.driver import check_taken
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks.options import OPTIONS
+        from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_taken
+        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks import OPTIONS
 
         check_taken("tasks in the place of a driver", OPTIONS, known)
     elif any(options.get(key) for key in _OF_DRIVERS):
@@ -154,7 +152,7 @@ def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
 
 
 def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.driver import check_taken
+    from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_taken
     from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 
     driver = DEFAULT_DRIVER if options.get("driver") is None else known["driver"]
@@ -241,7 +239,7 @@ def host_vars(
     """
     given = {key: value for key, value in options.items() if value is not None}
     variables = {**_LOCAL, "topology_directory": os.path.dirname(os.path.abspath(path))}
-    for (option, key), value in secrets_in(topology_spec_for(given), given):
+    for (option, key), value in secrets_in(TOPOLOGY_SPEC, given):
         if isinstance(value, (str, int, float)) and not is_template(value):
             given[option] = {**given[option], key: trust_as_template(_FROM_FILE % (option, key))}
             variables["topology_file"] = path

@@ -11,7 +11,8 @@ from hashlib import sha256
 from typing import Any, Callable, Iterator, Mapping, TypeVar
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import discovery_spec_for, source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DISCOVERY_SPEC
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
@@ -55,7 +56,7 @@ def source_from(topology: str, params: Mapping[str, Any]) -> Source:
     :param params: ``strategy`` and ``config``, templated.
     :raises PluginError: an option is unknown, missing, or has a value that the strategy does not take.
     """
-    valid = checked(topology, discovery_spec_for(params), {**params, "topology": topology})
+    valid = checked(topology, DISCOVERY_SPEC, {**params, "topology": topology})
     return _translated(topology, params, lambda: source_of(valid))
 
 
@@ -81,7 +82,7 @@ def masked(topology: str, problem: str, params: Mapping[str, Any], option: str =
     # Only a failure needs it.
     from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
 
-    secrets = {str(value) for _path, value in secrets_in(discovery_spec_for(params), params) if value not in (None, "")}
+    secrets = {str(value) for _path, value in secrets_in(DISCOVERY_SPEC, params) if value not in (None, "")}
     return PluginError(mask(f"topology {str(topology)!r}: {problem}", secrets), option)
 
 
@@ -101,7 +102,7 @@ def without_secrets(params: Mapping[str, Any]) -> dict[str, Any]:
     """``strategy`` and ``config`` without the options that are secrets."""
     config = params.get("config")
     if isinstance(config, Mapping):
-        secrets = {path[-1] for path, _value in secrets_in(discovery_spec_for(params), params)}
+        secrets = {path[-1] for path, _value in secrets_in(DISCOVERY_SPEC, params)}
         config = {key: value for key, value in config.items() if key not in secrets}
     return {"strategy": params.get("strategy"), "config": config}
 

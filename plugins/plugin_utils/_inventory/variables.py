@@ -158,7 +158,7 @@ def _problem_of_topology(name: str) -> str | None:
 @cache
 def _nested_keys() -> Mapping[str, Collection[str]]:
     """Return the keys of each option that is a dictionary. This loads the options of all strategies and drivers."""
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
+    from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
 
     return {
         **{key: TOPOLOGY_SPEC[key]["options"] for key in ("policy", "config", "driver_config")},

@@ -12,7 +12,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import AUTO, topology_spec_for, watch_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import AUTO, watch_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import RESOURCES, is_label
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
@@ -189,7 +190,7 @@ def _topologies_in(file: str, text: str) -> Iterator[tuple[str, Any]]:
 
 
 def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
-    for path, value in secrets_in(topology_spec_for(options), options):
+    for path, value in secrets_in(TOPOLOGY_SPEC, options):
         if not isinstance(value, _VaultEncrypted) and not _is_template(value):
             raise PluginError(
                 f"{subject}: {'.'.join(path)}: is in the clear (not shown), and would be in a ConfigMap; give it in"

@@ -14,14 +14,17 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import BeamDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.join import Joiner
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.leave import Leaver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import EjabberdQuestion
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
+
+OPTIONS = DriverOptions(BEAM, erlang_names=True, policy=("accept_loss",), check_source=check_source)
 
 
 class EjabberdDriver(BeamDriver):

@@ -12,17 +12,39 @@ from typing import Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import BeamDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.connect import ErlangConnector
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import own_mfa
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.prune import ErlangPruner
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    CALLS,
+    FENCE,
+    DriverOptions,
+    Option,
+    Topology,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+
+OPTIONS = DriverOptions(
+    {**BEAM, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},
+    erlang_names=True,
+    takes=(*CALLS, FENCE),
+    instead={"preset": (*CALLS, FENCE, "mesh_only"), "disconnect": (FENCE,)},
+    other_driver="preset",
+    # libcluster 3.5's own values, so that a configuration can be carried over as it is.
+    own_way={
+        "connect": ["net_kernel", "connect_node", []],
+        "disconnect": ["erlang", "disconnect_node", []],
+        "list_nodes": ["erlang", "nodes", ["connected"]],
+    },
+    check_source=check_source,
+)
 
 
 class ErlangDriver(BeamDriver):

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 from functools import partial
 from typing import Callable, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Phase, Report
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import changed
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.settle import settled
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_options import TLS
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.answers import Listed
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.backup import backup_of, save
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.changes import (
@@ -23,21 +25,54 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.cha
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import ANSWER, CONNECTION, Refused
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.members import EtcdMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    DriverOptions,
+    Option,
+    Topology,
+    count,
+    port,
+    seconds,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Outcome, Pending
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
 
+_ID = re.compile(r"[0-9A-Fa-f]{1,16}")
 _POLL = 0.5
 _LATE = 600.0
 """Seconds for which a snapshot counts: the changes of one run follow one another, and those of a loop need not."""
 _ELECTION = 8.0
 """Seconds for the election of a leader; one takes 1 to 2 with etcd's defaults."""
+
+
+def _check_ids(option: str, value: Sequence[str]) -> None:
+    """A name would hold for the next member of that name too."""
+    for one in value:
+        if not _ID.fullmatch(one.strip()):
+            raise OptionError(option, f"{one!r} is not the id of a member, as etcdctl member list has it")
+
+
+OPTIONS = DriverOptions(
+    {
+        "backup": Option("path"),
+        "backup_keep": count(3),
+        "backup_timeout": seconds(600.0),
+        "client_port": port(2379),
+        "lost": Option("list", elements="str", may_be_empty=True, check=_check_ids),
+        "password": Option(no_log=True),
+        "peer_port": port(2380),
+        "timeout": seconds(5.0),
+        "tls": TLS,
+        "username": Option(),
+    },
+    policy=("drain", "min_tolerance"),
+    keeps_table=True,
+)
 
 
 class EtcdDriver(Driver):

@@ -23,11 +23,32 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.tem
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    CALLS,
+    DriverOptions,
+    Option,
+    Topology,
+    count,
+    seconds,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+
+OPTIONS = DriverOptions(
+    {
+        "down_path": Option(),
+        "format": Option(default="lines", choices=("lines", "json")),
+        "parallel": count(16),
+        "path": Option(),
+        "reversible": Option("bool", False),
+        "timeout": seconds(10.0),
+        "transitive": Option("bool", False),
+        "unsettled_path": Option(),
+    },
+    takes=CALLS,
+)
 
 
 class ExecDriver(Driver):

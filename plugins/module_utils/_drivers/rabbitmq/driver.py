@@ -16,16 +16,26 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.a
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import BeamDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.settle import settled
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.look import Look
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import RabbitQuestion
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Option, Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import HoldsData
+
+OPTIONS = DriverOptions(
+    {**BEAM, "grow": Option("bool", default=False)},
+    erlang_names=True,
+    policy=("accept_loss", "drain", "min_tolerance", "silent_is_dead"),
+    keeps_table=True,
+    check_source=check_source,
+)
+
 
 _POLL = 0.5
 

@@ -10,14 +10,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils import _drivers, _strategies
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.merged import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import (
     CONFIG_SPEC,
     DRIVER_CONFIG_SPEC,
     merged,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import (
-    discovery_spec_for,
-    topology_spec_for,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, Options, StrategyOptions
@@ -38,8 +34,7 @@ def _rooms(package: Any) -> set[str]:
 
 def test_the_registries_have_each_that_declares_options() -> None:
     assert _rooms(_strategies) == set(strategies.NAMES)
-    # No topology names task files as its driver.
-    assert _rooms(_drivers) == {*drivers.NAMES, "tasks"}
+    assert {path.parent.name for path in Path(_drivers.__path__[0]).glob("*/driver.py")} == set(drivers.NAMES)
 
 
 def test_an_unknown_name_is_in_no_registry() -> None:
@@ -96,33 +91,3 @@ def test_capabilities_of_strategies() -> None:
     assert witnesses({"lookup": "endpoints"})
     assert not witnesses({"lookup": "pods"})
     assert not StrategyOptions().has_witness({})
-
-
-@pytest.mark.parametrize(
-    ("params", "keys"),
-    [
-        ({"strategy": "dns"}, set()),
-        ({"strategy": "static", "config": {"nodes": []}}, {"nodes"}),
-        ({"strategy": "static", "config": {"nodes": [], "query": "a"}}, set(CONFIG_SPEC)),
-        ({"strategy": "{{ strategy }}", "config": {"nodes": []}}, set(CONFIG_SPEC)),
-        ({"strategy": "static", "config": "nodes=[]"}, set(CONFIG_SPEC)),
-    ],
-)
-def test_the_spec_has_what_the_chosen_strategy_takes_and_all_where_that_is_not_enough(
-    params: dict[str, Any], keys: set[str]
-) -> None:
-    assert set(discovery_spec_for(params)["config"]["options"]) == keys
-
-
-@pytest.mark.parametrize(
-    ("params", "keys"),
-    [
-        ({}, set()),
-        ({"driver_config": {"cookie": "a"}}, drivers.options_of("erlang").names),
-        ({"driver": "exec", "driver_config": {"path": "a"}}, drivers.options_of("exec").names),
-        ({"driver": "exec", "driver_config": {"cookie": "a"}}, set(DRIVER_CONFIG_SPEC)),
-        ({"driver": "{{ driver }}", "driver_config": {"cookie": "a"}}, set(DRIVER_CONFIG_SPEC)),
-    ],
-)
-def test_the_same_of_the_driver(params: dict[str, Any], keys: set[str]) -> None:
-    assert set(topology_spec_for({"strategy": "static", **params})["driver_config"]["options"]) == keys

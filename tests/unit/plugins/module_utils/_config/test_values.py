@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.schema import TOPOLOGY_SPEC
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, time_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers

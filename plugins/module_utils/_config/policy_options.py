@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The policy: its options, their ranges, and what it is by default."""
+"""The argument spec of ``policy``, and its validation and defaults."""
 
 from __future__ import annotations
 
@@ -47,20 +47,21 @@ _NAME = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")
 _MISSING_LIVE = 300.0
 """Seconds for which a live member has to be missing from a source whose complete answers may lack some."""
 _MISSING_TABLE = 600.0
-"""The same for each member of a cluster that keeps a table: it holds data, and comes back with another id."""
+"""Seconds for which a member of a member table has to be missing: it holds data, and would return with a new id."""
 
 
 def policy_of(
     given: Mapping[str, Any], config: Mapping[str, Any], may_lack_live: bool = False, keeps_table: bool = False
 ) -> Policy:
-    """The policy; without a ``scope`` of its own it is ``<node_basename>@*``, that of the nodes with a
-    ``node_basename_label``, and empty where there is no basename. A cluster that keeps a table knows its members, so
-    that it is all of them there.
+    """Validate the policy and fill in its defaults.
 
-    :param config: the strategy's, of which these and ``include_not_ready`` matter here.
-    :param may_lack_live: whether the source's list may lack live members; then ``absent_for`` has a default for them.
-    :param keeps_table: whether the cluster itself keeps a table of its members.
-    :raises OptionError: a value is out of its range.
+    The default ``scope`` is all members if the cluster keeps a member table. Otherwise it follows the discovered nodes
+    with ``node_basename_label``, is ``<node_basename>@*`` with a basename, and is empty without either.
+
+    :param config: the strategy's config, for the basename options and ``include_not_ready``.
+    :param may_lack_live: whether the source may omit live members, which gives ``absent_for`` a default for them.
+    :param keeps_table: whether the cluster keeps a member table.
+    :raises OptionError: a value is out of range.
     """
     values = {key: value for key, value in given.items() if value is not None}
     for key, longest in _LONGEST.items():

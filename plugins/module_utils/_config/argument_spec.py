@@ -1,0 +1,52 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The argument specs of the modules, with the options of all strategies and all drivers.
+
+Ansible thus checks each type and masks each secret before our code runs, whichever strategy is chosen. The options of
+strategies and drivers have no defaults here, because these differ from one strategy to the next.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Iterable
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import POLICY_SPEC
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, Options
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
+
+DEFAULT_DRIVER = "erlang"
+
+
+def merged(declarations: Iterable[Options]) -> dict[str, dict[str, Any]]:
+    """Merge the options of several strategies, or several drivers, into one spec.
+
+    :raises ValueError: two declarations of an option differ in type or in ``no_log``.
+    """
+    spec: dict[str, dict[str, Any]] = {}
+    for options in declarations:
+        for name, option in options.spec.items():
+            if spec.setdefault(name, option) != option:
+                raise ValueError(f"option {name!r} is declared as {spec[name]} and as {option}")
+    return {name: spec[name] for name in sorted(spec)}
+
+
+CONFIG_SPEC = merged(map(strategies.options_of, strategies.NAMES))
+DRIVER_CONFIG_SPEC = merged(map(drivers.options_of, drivers.NAMES))
+
+
+DISCOVERY_SPEC: dict[str, dict[str, Any]] = {
+    "topology": {"type": "str", "default": "default"},
+    "strategy": {"type": "str", "required": True},
+    "config": {"type": "dict", "default": {}, "options": CONFIG_SPEC},
+}
+TOPOLOGY_SPEC: dict[str, dict[str, Any]] = {
+    **DISCOVERY_SPEC,
+    "driver": {"type": "str", "default": DEFAULT_DRIVER},
+    "driver_config": {"type": "dict", "default": {}, "options": DRIVER_CONFIG_SPEC},
+    **{call: {"type": "list", "elements": "raw"} for call in CALLS},
+    "memory": {"type": "str"},
+    "paused_until": {"type": "str"},
+    "policy": {"type": "dict", "default": {}, "apply_defaults": True, "options": POLICY_SPEC},
+}

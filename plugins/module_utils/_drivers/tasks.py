@@ -1,0 +1,152 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The driver that reads and changes members through the user's task files.
+
+The registry does not list this driver. Only a playbook can run tasks, so the caller creates the driver and passes it a
+:class:`Tasks`.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Callable, List, Mapping, Optional, Sequence, Tuple
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import (
+    Driver,
+    Problems,
+    Report,
+    report_problems,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+
+LOOKS = 5
+"""How many times the views are read until they show an action."""
+PAUSE = 1.0
+"""Seconds between two reads."""
+OPTIONS = DriverOptions()
+
+
+class Tasks:
+    """The interface through which the driver runs the task files."""
+
+    def list_nodes(self, desired: Sequence[Node], pause: float) -> Observation:
+        """Wait ``pause`` seconds, then run the tasks that list the members."""
+        raise NotImplementedError
+
+    def connect(self, actions: Sequence[Action]) -> Problems:
+        """Run the connect tasks once for each action."""
+        raise NotImplementedError
+
+    def disconnect(self, actions: Sequence[Action]) -> Problems:
+        """Run the disconnect tasks once for each action."""
+        raise NotImplementedError
+
+
+class TaskDriver(Driver):
+    """A driver that runs tasks and verifies their effect in the members' views.
+
+    :param rules: the rules that the user declares.
+    """
+
+    def __init__(self, tasks: Tasks, rules: Rules) -> None:
+        self._tasks = tasks
+        self._rules = rules
+        self._last: Optional[Observation] = None
+
+    @property
+    def rules(self) -> Rules:
+        return self._rules
+
+    def forget_views(self) -> None:
+        """Discard the last views as stale, so that :meth:`settle` reads new ones."""
+        self._last = None
+
+    async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        return self._read_views(desired, 0)
+
+    async def settle(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
+    ) -> Observation:
+        seen = self._last or self._read_views(desired, 0)
+        for _attempt in range(1, LOOKS):
+            if done(seen):
+                break
+            seen = self._read_views(desired, PAUSE)
+        return seen
+
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+        """Run the tasks for a whole stage. They loop over its actions, so all outcomes are reported together."""
+        self.forget_views()
+        if stage[0].kind == PRUNE:
+            report_problems(await self._prune(stage, desired), report)
+        else:
+            report_problems(self._tasks.connect(stage), report)
+
+    async def _prune(self, actions: Stage, desired: Sequence[Node]) -> Problems:
+        """Run the disconnect tasks. The views decide whether a prune worked, whatever the tasks report."""
+        problems = self._tasks.disconnect(actions)
+        gone = frozenset(action.node for action in actions)
+        seen = await self.settle(desired, lambda _name: True, lambda seen: not _listing(seen, gone, gone))
+        return {action: _prune_problem(action, problems[action], seen, gone) for action in actions}
+
+    async def close(self) -> None:
+        """Nothing is open."""
+
+    def _read_views(self, desired: Sequence[Node], pause: float) -> Observation:
+        self._last = self._tasks.list_nodes(desired, pause)
+        return self._last
+
+
+def _listing(seen: Observation, nodes: frozenset[str], gone: frozenset[str]) -> list[str]:
+    """Return the remaining members that list any of ``nodes``."""
+    return sorted(name for name, view in seen.views.items() if name not in gone and view.peers & nodes)
+
+
+def _prune_problem(action: Action, problem: Optional[str], seen: Observation, gone: frozenset[str]) -> Optional[str]:
+    listing = _listing(seen, frozenset({action.node}), gone)
+    if listing:
+        return problem or f"{listing[0]} still lists it"
+    if action.observer not in seen.views:
+        return problem or f"{action.observer} no longer returns its list, so the removal could not be verified"
+    return None
+
+
+def observation_of(views: Any, unreachable: Any, down: Any, desired: Sequence[Node]) -> Observation:
+    """Build an observation from the variables that the tasks set. A desired node in no variable is unreachable.
+
+    :param views: the peers of each observer.
+    :param unreachable: the reason for each node that could not be read.
+    :param down: the peers that each observer reports as unreachable.
+    :raises ValueError: a variable has the wrong form. The message names the variable.
+    """
+    if views is None:
+        raise ValueError("converge_views is not set")
+    found = {
+        observer: View(observer, frozenset(peers) - {observer}) for observer, peers in _names("converge_views", views)
+    }
+    for observer, peers in _names("converge_down", down or {}):
+        if observer not in found:
+            raise ValueError(f"converge_down[{observer!r}] is of an observer that converge_views does not have")
+        reported = frozenset(peers) - {observer}
+        found[observer] = View(observer, found[observer].peers | reported, down=reported)
+    problems = {node.name: "the tasks that list did not read it" for node in desired}
+    if not isinstance(unreachable or {}, Mapping):
+        raise ValueError("converge_unreachable is not a dictionary from name to reason")
+    problems.update((str(name), str(reason) or "no reason was given") for name, reason in (unreachable or {}).items())
+    both = sorted(found.keys() & (unreachable or {}).keys())
+    if both:
+        raise ValueError(f"{both[0]!r} is in converge_views and in converge_unreachable")
+    return Observation(found, {name: Unreachable(why) for name, why in problems.items() if name not in found})
+
+
+def _names(variable: str, given: Any) -> List[Tuple[str, Sequence[str]]]:
+    if not isinstance(given, Mapping):
+        raise ValueError(f"{variable} is not a dictionary from observer to names")
+    for observer, peers in given.items():
+        if not isinstance(peers, list) or not all(isinstance(peer, str) and peer for peer in peers):
+            raise ValueError(f"{variable}[{observer!r}] is not a list of names")
+    return list(given.items())
