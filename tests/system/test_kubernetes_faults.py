@@ -17,7 +17,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import listing
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import list_requests as listing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 

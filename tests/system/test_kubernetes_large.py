@@ -12,7 +12,7 @@ from collections.abc import Callable
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import connect
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest, list_all
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest, list_all
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 from tests.benchmarks.api import NAMESPACE, api, pods

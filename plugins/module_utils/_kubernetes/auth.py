@@ -29,15 +29,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
     choose,
     source_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.proxies import is_proxied, pool_through
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.tls import (
-    context_of,
-    digest_of,
-    require_urllib3,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import (
     TokenConfiguration,
     load_service_account,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.transport import (
+    context_of,
+    digest_of,
+    is_proxied,
+    pool_of,
+    require_urllib3,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
@@ -123,13 +124,6 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
         # If a file was replaced meanwhile, nobody knows which of the two it has.
         digest if digest == digest_of(configuration) else object(),
     )
-
-
-def pool_of(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
-    """A new pool of urllib3, which has no connection yet. See :class:`ApiConnection` for the arguments."""
-    if isinstance(configuration, TokenConfiguration):
-        return configuration.pool(tls)
-    return pool_through(configuration, tls)
 
 
 def target_of(config: Mapping[str, Any]) -> tuple[Any, ...]:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The credential plugin of a kubeconfig (``exec``).
+"""Runs the credential plugin of a kubeconfig (``exec``). The kubernetes client would run it without a timeout.
 
 https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins
 
@@ -19,20 +19,20 @@ import selectors
 import shutil
 import signal
 import subprocess
+import threading
 import time
+from concurrent.futures import Future
 from datetime import datetime
-from typing import Any, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, Callable, Collection, Hashable, Mapping, NamedTuple, Optional, Sequence
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import shared
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import masked, one_line
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
     MalformedError,
     text_in,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kuberc import why_not_allowed
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import (
-    Credentials,
-    shared_credentials,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 SECONDS = 60.0
@@ -86,7 +86,7 @@ def credentials_of(whose: str, settings: Any, cluster: Mapping[str, Any]) -> dic
             raise _CredentialPluginError(refusal)
         if text_in(settings, "interactiveMode", what) == "Always":
             raise _CredentialPluginError("it needs a terminal (interactiveMode: Always), and there is none")
-        return shared_credentials(repr((argv, own, info, cluster.get("server"))), run).user
+        return _cached(repr((argv, own, info, cluster.get("server"))), run).user
     except _CredentialPluginError as error:
         raise DiscoveryError(f"{what}: {error}") from None
 
@@ -253,3 +253,77 @@ def _reason(stderr: str, known: Sequence[str]) -> str:
         if line.strip() and not line[0].isspace() and not line.startswith("Traceback "):
             return f": {one_line(masked(line[:_LONGEST_LINE], known))}"
     return ""
+
+
+_EXPIRY_MARGIN = 60.0
+"""Seconds before expiry from which a token is not reused: clocks differ, and a list takes time."""
+MAX_TOKEN_AGE = 300.0
+"""Seconds for which a token is reused at most: the plugin's own credentials may have been replaced."""
+
+
+class Credentials(NamedTuple):
+    """``user``: the keys of a user in a kubeconfig. ``expire``: in seconds since 1970; 0 where that is not known."""
+
+    user: dict[str, str]
+    expire: float
+
+
+class _PluginRun(NamedTuple):
+    """``began``: a time of ``time.monotonic``."""
+
+    began: float
+    answer: Future[Credentials]
+
+    @property
+    def token(self) -> Optional[str]:
+        """The token, if there is nothing else. A certificate is not kept: its refusal may look like any fault."""
+        user = self.answer.result().user if self.answer.done() and not self.answer.exception() else {}
+        return user["token"].strip() if set(user) == {"token"} else None
+
+    @property
+    def is_reusable(self) -> bool:
+        if not self.answer.done():
+            return True
+        if not self.token or time.monotonic() - self.began >= MAX_TOKEN_AGE:
+            return False
+        return time.time() < self.answer.result().expire - _EXPIRY_MARGIN
+
+
+class _CredentialCache:
+    """The last run of each plugin, shared by all topologies of a process: cloud plugins are large and slow."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._runs: dict[Hashable, _PluginRun] = {}
+
+    def answer_of(self, plugin: Hashable, run: Callable[[], Credentials]) -> Future[Credentials]:
+        with self._lock:
+            self._runs = {key: one for key, one in self._runs.items() if one.is_reusable}
+            if plugin not in self._runs:
+                self._runs[plugin] = _PluginRun(time.monotonic(), in_a_thread(run))
+            return self._runs[plugin].answer
+
+    def forget(self, tokens: Collection[str]) -> None:
+        with self._lock:
+            self._runs = {key: one for key, one in self._runs.items() if one.token not in tokens}
+
+    def close(self) -> None:
+        with self._lock:
+            self._runs = {}
+
+
+def _cached(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
+    """Run the plugin. Within ``sharing``, reuse a run that is in progress or whose token is still valid.
+
+    :param plugin: all that its answer depends on.
+    :raises Exception: what the run raises.
+    """
+    runs = shared(_CredentialCache)
+    return runs.answer_of(plugin, run).result() if runs else run()
+
+
+def forget_tokens(refused: Collection[str]) -> None:
+    """Drop the tokens that an API server has refused, so that their plugins run again."""
+    runs = shared(_CredentialCache)
+    if runs:
+        runs.forget(refused)

@@ -8,6 +8,8 @@ https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeco
 The first file that names a cluster, a user, a context or a current context wins; entries are never merged across files.
 Paths are relative to the file that holds them. An empty file counts as a kubeconfig without entries. Statements about
 kubectl were measured on kubectl 1.32.
+
+The kubernetes client's own merger is not used: it takes the current context from the last file, not from the first.
 """
 
 from __future__ import annotations

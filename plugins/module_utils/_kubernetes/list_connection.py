@@ -19,7 +19,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
     AbortableConnection,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, pool_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.transport import pool_of
 
 STALLED = 0.1
 """Seconds without a change of turns after which nobody waits any more."""

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest, list_all
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest, list_all
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import LABEL
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical

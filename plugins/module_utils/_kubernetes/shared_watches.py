@@ -19,11 +19,11 @@ from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import AbstractSet, Any, Callable, Coroutine, Iterator, Mapping, NamedTuple, Optional, Sequence
+from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, Optional, Sequence
 from urllib.parse import quote
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import way_to
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ListRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import (
     Callback,
     Listener,
@@ -194,18 +194,16 @@ def shared_watches() -> Iterator[None]:
         _process.loop, _process.watches = None, {}
 
 
-def shared_watch(
-    config: Mapping[str, Any], listing: ListRequest
-) -> Optional[Callable[[Callback, Listener], Coroutine[Any, Any, None]]]:
-    """:meth:`_SharedWatch.follow` for this list; None where its watch is its own."""
+async def watch_list(config: Mapping[str, Any], listing: ListRequest, changed: Callback, troubles: Listener) -> None:
+    """Watch one list until cancelled: through a shared watch if possible, otherwise through a watch of its own."""
     selected = _selected_by(listing.label_selector or "")
     if not _process.loop or not selected or listing.field_selector:
-        return None
+        return await Watch(config, listing, lambda _values: changed(), troubles).run()
     labels, values = zip(*sorted(selected.items()))
     # Atomic, as other threads may be here too
     made = _SharedWatch(_process.loop, config, listing, labels)
     shared = _process.watches.setdefault((*way_to(config), replace(listing, label_selector=None), labels), made)
-    return partial(shared.follow, values)
+    return await shared.follow(values, changed, troubles)
 
 
 def _selected_by(selector: str) -> Mapping[str, str]:

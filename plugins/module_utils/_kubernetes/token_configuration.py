@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Access to an API server with a token and without a proxy: from options, a pod's service account or a kubeconfig.
 
-For anything else there is the kubernetes client; importing any part of it takes half a second and 20 MB.
+These setups must work where only urllib3 is installed. Every other setup uses the kubernetes client.
 """
 
 from __future__ import annotations
 
 import base64
 import os
-import ssl
 from dataclasses import dataclass, field
 from typing import Any, Mapping, Optional
 
@@ -38,20 +37,12 @@ class TokenConfiguration:
         value = self.api_key.get("authorization")
         return {"BearerToken": {"value": value}} if value else {}
 
-    def pool(self, tls: Optional[ssl.SSLContext]) -> Any:
-        """
-        :returns: a pool of urllib3.
-        """
-        import urllib3
-
-        return urllib3.PoolManager(ssl_context=tls)
-
 
 def token_configuration_of(cluster: Mapping[str, Any], user: Mapping[str, Any]) -> Optional[TokenConfiguration]:
-    """That of a kubeconfig's entries, where they have a server, its authority and a token.
+    """Convert a kubeconfig's entries, if they have only a server, its certificate authority and a token.
 
     :param cluster: with absolute paths.
-    :returns: None where they have anything else, or anything wrong. Both are for the kubernetes client.
+    :returns: None where they have anything else, or anything wrong. The kubernetes client handles both.
     """
     is_known = set(user) == {"token"} and set(cluster) in ({"server", _FILE}, {"server", _DATA})
     if not is_known or not all(value and isinstance(value, str) for value in (*user.values(), *cluster.values())):
@@ -75,11 +66,11 @@ def load_service_account(directory: str, configuration: Any) -> str:
 
     :param directory: where its files are.
     :returns: its namespace.
-    :raises OptionError: it is not whole.
+    :raises OptionError: a variable or a file of the service account is missing.
     """
     host, port = (os.environ.get(variable) for variable in _ADDRESS)
     if not host or not port:
-        raise _not_whole(f"{' or '.join(_ADDRESS)} is not set")
+        raise _incomplete_account(f"{' or '.join(_ADDRESS)} is not set")
     configuration.host = f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
     configuration.ssl_ca_cert = os.path.join(directory, "ca.crt")
     _read(configuration.ssl_ca_cert)
@@ -93,11 +84,11 @@ def _read(path: str) -> str:
             text = file.read().strip()
     except (OSError, UnicodeError) as error:
         problem = getattr(error, "strerror", None) or "it is not text"
-        raise _not_whole(f"{path} can't be read: {problem}") from None
+        raise _incomplete_account(f"{path} can't be read: {problem}") from None
     if not text:
-        raise _not_whole(f"{path} is empty")
+        raise _incomplete_account(f"{path} is empty")
     return text
 
 
-def _not_whole(problem: str) -> OptionError:
+def _incomplete_account(problem: str) -> OptionError:
     return OptionError("config.kubeconfig", f"none is given, and the pod's service account: {problem}")

@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
     AbortableConnection,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ApiError, ListRequest
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ApiError, ListRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
     LONGEST_DELAY,
     Backoff,

@@ -20,9 +20,9 @@ from typing import Any, Callable, Mapping, Optional
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
     AbortableConnection,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.answers import cleared, root_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, connect
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import root_of, sanitized
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
     MAX_BYTES,
     ApiError,
     ListRequest,
@@ -165,7 +165,7 @@ class WatchAttempt:
     def _handle(self, connection: ApiConnection, event: WatchEvent) -> None:
         if event.type == ERROR:
             problem = f"{self._listing.what('watch')}: {connection.host} ended it with {event.code}: "
-            raise ApiError(problem + cleared(connection, event.status.get("message")), event.code or 500)
+            raise ApiError(problem + sanitized(connection, event.status.get("message")), event.code or 500)
         self.version = event.version
         if event.type != BOOKMARK:
             self._changed(event)

@@ -5,40 +5,28 @@
 
 from __future__ import annotations
 
+from difflib import SequenceMatcher
+from itertools import zip_longest
 from typing import Any, Iterable, Iterator, Mapping, Optional
 
 SLIP = 2
 """The most edits for which a name counts as another one that was mistyped."""
 _SHORT = 4
-"""Of so few letters two edits leave too little, and a wrong advice can do harm."""
+"""Up to this length only one edit counts: two leave too little of the name, and wrong advice can do harm."""
 
 
 def edits(one: str, other: str) -> int:
-    """How many letters have to be inserted, deleted, replaced or swapped with their neighbour to get from one name to
-    the other: the Damerau-Levenshtein distance in which no letter is edited twice."""
-    before: list[int] = []
-    row = list(range(len(other) + 1))
-    for index, letter in enumerate(one, 1):
-        before, last, row = row, before, [index]
-        for place, wanted in enumerate(other, 1):
-            cost = min(before[place] + 1, row[place - 1] + 1, before[place - 1] + (letter != wanted))
-            if index > 1 and place > 1 and letter == other[place - 2] and wanted == one[index - 2]:
-                cost = min(cost, last[place - 2] + 1)
-            row.append(cost)
-    return row[-1]
-
-
-def may_be_within(most: int, one: str, other: str) -> bool:
-    """False only if it takes more edits than that: each edit changes at most one letter, and a swap none. This is much
-    faster than counting them."""
-    longer = max(len(one), len(other))
-    if longer - min(len(one), len(other)) > most:
-        return False
-    return longer - sum(min(one.count(letter), other.count(letter)) for letter in set(one)) <= most
+    """Count the letters that are inserted, deleted, replaced or moved between two names, as difflib aligns them."""
+    opcodes = SequenceMatcher(None, one, other).get_opcodes()
+    changes = [(one[i:j], other[k:m]) for tag, i, j, k, m in opcodes if tag != "equal"]
+    moved = sum(len(old) == 1 and not new and ("", old) in changes for old, new in changes)
+    # difflib may align a doubled letter with its neighbour, and then counts one replacement as two edits.
+    replaced: int = sum(old != new for old, new in zip_longest(one, other))
+    return min(replaced, sum(max(len(old), len(new)) for old, new in changes) - moved)
 
 
 def nearest(name: str, known: Iterable[str], most: Optional[int] = None) -> Optional[str]:
-    """The known name that takes the fewest edits, the first by alphabet of several; case does not matter.
+    """Return the known name that takes the fewest edits, ignoring case. Of several, the first by alphabet wins.
 
     :param most: edits; left out, a third of the name's letters and at least two, beyond which it is a guess. A name
         that takes more than one may also be a word of a known one, such as ``port`` of ``client_port``.
@@ -49,14 +37,9 @@ def nearest(name: str, known: Iterable[str], most: Optional[int] = None) -> Opti
         longer = (one for one in sorted(known) if name.lower() in one.lower().split("_"))
         most = max(SLIP, len(name) // 3) if len(name) > _SHORT else 1
         return slip or next(longer, None) or nearest(name, known, most)
-    limit = most
-    best = None
-    for candidate in sorted(known):
-        if may_be_within(limit, name.lower(), candidate.lower()):
-            distance = edits(name.lower(), candidate.lower())
-            if distance <= limit:
-                best, limit = candidate, distance - 1
-    return best
+    candidates = (one for one in known if abs(len(one) - len(name)) <= most)
+    distance, best = min(((edits(name.lower(), one.lower()), one) for one in candidates), default=(0, None))
+    return best if distance <= most else None
 
 
 def did_you_mean(name: str, known: Iterable[str], prefix: str = "") -> str:

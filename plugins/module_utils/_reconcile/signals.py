@@ -12,7 +12,9 @@ import time
 from contextlib import contextmanager, suppress
 from typing import Any, Callable, Iterator
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.signals import SIGNALS
+SIGNALS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
+"""The signals that end a run."""
+
 
 _AS_ONE = 2.0
 """Seconds in which all signals are one: systemd sends it to each process, and some pass theirs on as another one."""

@@ -27,8 +27,8 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.datatag import native_type_name
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.signals import SIGNALS
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, execute, hints_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.signals import SIGNALS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.client_files import remove_files
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import is_over, run_under_way
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.parent import (

@@ -19,7 +19,7 @@ from multiprocessing import get_context
 from multiprocessing.connection import Connection
 from typing import Any, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.signals import SIGNALS
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.signals import SIGNALS
 
 HandOver = Callable[[str, Mapping[str, Any]], None]
 """Takes the name of a topology and its result, in any thread."""

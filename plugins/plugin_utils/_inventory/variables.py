@@ -16,12 +16,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import (
-    SLIP,
-    edits,
-    may_be_within,
-    nearest,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import SLIP, edits, nearest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import FACTS_SPEC, TOPOLOGY_KEYS
 
 OWN = "topology_own_variables"
@@ -181,8 +176,8 @@ def _first_word(name: str) -> str:
 
 @lru_cache(maxsize=256)
 def _slips_in(word: str) -> int:
-    """The number of edits to ``topology``, up to those of a slip. It is cached, since many names share a first word."""
-    return edits(word, _TOPOLOGY) if may_be_within(SLIP, word, _TOPOLOGY) else SLIP + 1
+    """Count the edits to ``topology``. The result is cached, since many names share a first word."""
+    return edits(word, _TOPOLOGY)
 
 
 def _globs_of(value: Any) -> list[str]:

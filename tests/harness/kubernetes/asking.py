@@ -17,9 +17,8 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import auth
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import ApiServer
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import PortForward
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import ApiServer, PortForward
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover

@@ -23,9 +23,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.port_forward import (
     PortForwardTransport,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import ApiServer
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import PortForward
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import ApiServer, PortForward
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 

@@ -15,11 +15,8 @@ from typing import Any
 import pytest
 from aiohttp import web
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import (
-    list_connection,
-    listing,
-    shared_credentials,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import credential_plugin, list_connection
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import list_requests as listing
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.kubernetes.asking import Way, ask, by_list, by_port_forward, failed, filled, namespaces
@@ -189,7 +186,7 @@ class TestCredentialPlugin:
 
     def test_nothing_is_kept_for_ever(self, plugin: CredentialPlugin, monkeypatch: pytest.MonkeyPatch) -> None:
         assert not by_list(kubeconfig=plugin.kubeconfig())
-        monkeypatch.setattr(shared_credentials, "LONGEST", 0)
+        monkeypatch.setattr(credential_plugin, "MAX_TOKEN_AGE", 0)
         assert not by_list(kubeconfig=plugin.kubeconfig())
         assert plugin.runs == 2
 

@@ -22,9 +22,8 @@ import kubernetes
 import pytest
 import yaml
 from aiohttp import web
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import ApiServer
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import PortForward
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import ApiServer, PortForward
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
 from tests.harness.clock import within

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
     ApiError,
     ListRequest,
     list_all,

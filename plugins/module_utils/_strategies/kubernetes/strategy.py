@@ -5,17 +5,23 @@
 
 from __future__ import annotations
 
+import asyncio
+import random
 import re
 from dataclasses import replace
 from typing import Any, Callable, Mapping, Optional, Sequence
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, connect
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
     ApiError,
     ListRequest,
     list_all,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import is_label
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import watch_list
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import Backoff
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import Troubles, until_one_fails
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
@@ -214,13 +220,22 @@ def _both(first: str, second: Optional[str]) -> str:
 
 
 async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_message: Callable[[str], None]) -> None:
-    """The watch of the strategy, see :func:`registry.watch`: one in each namespace, of what :func:`discover` lists."""
-    # A discovery alone needs neither this nor asyncio.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watches import watch_lists
-
+    """Watch what :func:`discover` lists, in each namespace, until cancelled. See :func:`registry.watch`."""
     _check(config)
+    troubles = Troubles(on_message)
+    connection = await _connect_with_retries(config, troubles)
+    listings = [replace(_listing(config, namespace), page_size=1) for namespace in connection.namespaces(config)]
+    await until_one_fails(watch_list(config, listing, changed, troubles) for listing in listings)
 
-    def listings(connection: ApiConnection) -> list[ListRequest]:
-        return [replace(_listing(config, one), page_size=1) for one in connection.namespaces(config)]
 
-    await watch_lists(config, listings, changed, on_message)
+async def _connect_with_retries(config: Mapping[str, Any], troubles: Troubles) -> ApiConnection:
+    backoff = Backoff(random.SystemRandom().random)
+    while True:
+        try:
+            connection = await to_thread(lambda: connect(config))
+        except DiscoveryError as error:
+            troubles.begins("watch", error)
+            await asyncio.sleep(backoff.delay())
+        else:
+            troubles.ends("watch")
+            return connection

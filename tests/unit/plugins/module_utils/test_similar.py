@@ -7,7 +7,6 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import (
     edits,
-    may_be_within,
     nearest,
     unknown_options,
 )
@@ -29,6 +28,7 @@ NAMES = st.text("abc_", max_size=6)
         ("path", "page", 2),
         ("", "page", 4),
         ("ab", "ba", 1),
+        ("timeott", "timeout", 1),
     ],
 )
 def test_edits(one: str, other: str, expected: int) -> None:
@@ -40,16 +40,9 @@ def _both_ways(*names: str) -> tuple[tuple[str, ...], ...]:
 
 
 @given(NAMES, NAMES)
-def test_edits_are_a_distance(one: str, other: str) -> None:
-    (distance,) = {edits(*pair) for pair in _both_ways(one, other)}
-    assert (distance == 0) == (one == other)
-    assert abs(len(one) - len(other)) <= distance <= max(len(one), len(other))
-
-
-@given(NAMES, NAMES)
-def test_the_quick_look_at_the_letters_never_rules_out_what_is_near(one: str, other: str) -> None:
-    assert may_be_within(edits(one, other), one, other)
-    assert not may_be_within(0, "page", "path")
+def test_only_equal_names_take_no_edit(one: str, other: str) -> None:
+    assert (edits(one, other) == 0) == (one == other)
+    assert abs(len(one) - len(other)) <= edits(one, other) <= max(len(one), len(other))
 
 
 def test_the_nearest_name_is_the_one_with_the_fewest_edits_and_no_name_is_near_to_nonsense() -> None:

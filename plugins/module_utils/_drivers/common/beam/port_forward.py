@@ -14,18 +14,18 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connecti
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import EpmdUnreachable, NodeUnreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.api_server import (
-    NOT_READY,
-    ApiServer,
-    require_library,
-)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import (
     Pod,
     is_pod_name,
     pod_with,
     trace_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import PortForward
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import (
+    NOT_READY,
+    ApiServer,
+    PortForward,
+    require_library,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     DiscoveryError,
     OptionError,

@@ -1,17 +1,20 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""K14: whose a certificate is and until when, against certificates of a library."""
+"""The subject and the validity of a client certificate, in the advice for a 401."""
 
 from __future__ import annotations
 
 import datetime
+import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.certificate import (
-    certificate_in,
-    certificate_of,
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
+    explanation,
+    read_certificate,
 )
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -37,25 +40,31 @@ def issued(begins: datetime.datetime, ends: datetime.datetime) -> x509.Certifica
 
 
 @pytest.mark.parametrize("year", [1999, 2026, 2060])  # after 2049 a time has another form
-def test_its_subject_and_its_days(year: int) -> None:
+def test_its_subject_and_its_days(year: int, tmp_path: Path) -> None:
     begins, ends = (
         datetime.datetime(1998, 1, 2, 3, 4, 5, tzinfo=UTC),
         datetime.datetime(year, 6, 7, 8, 9, 10, tzinfo=UTC),
     )
-    der = issued(begins, ends).public_bytes(serialization.Encoding.DER)
-    found = certificate_of(der)
-    assert (found.subject, found.begins, found.ends) == ("CN=j\u00fcrgen, O=system:masters", begins, ends)
-    for length in range(len(der)):
-        with pytest.raises(ValueError, match="cut off|no certificate"):
-            certificate_of(der[:length])
+    (tmp_path / "crt").write_bytes(issued(begins, ends).public_bytes(serialization.Encoding.PEM))
+    assert read_certificate(str(tmp_path / "crt")) == ("CN=j\u00fcrgen, O=system:masters", begins, ends)
 
 
 def test_the_first_in_a_file(tmp_path: Path) -> None:
     path = CertificateAuthority(tmp_path).issue("client")
     expected = x509.load_pem_x509_certificate(path.read_bytes())
-    found = certificate_in(str(path))
-    assert found is not None
-    assert (found.subject, found.ends) == ("CN=client", expected.not_valid_after_utc)
+    assert read_certificate(str(path)) == ("CN=client", expected.not_valid_before_utc, expected.not_valid_after_utc)
+
+
+def advice_for(path: Path) -> str | None:
+    configuration = SimpleNamespace(cert_file=str(path))
+    return explanation(ApiConnection("https://127.0.0.1", "default", configuration, None, None, (), (), None), 401, b"")
+
+
+def test_cryptography_is_optional(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    path = CertificateAuthority(tmp_path).issue("client")
+    assert "'CN=client'" in str(advice_for(path))
+    monkeypatch.setitem(sys.modules, "cryptography", None)
+    assert advice_for(path) == "the client certificate is not accepted"
 
 
 @pytest.mark.parametrize(
@@ -65,5 +74,4 @@ def test_the_first_in_a_file(tmp_path: Path) -> None:
 )
 def test_what_is_none(tmp_path: Path, content: bytes) -> None:
     (tmp_path / "crt").write_bytes(content)
-    assert certificate_in(str(tmp_path / "crt")) is None
-    assert certificate_in(str(tmp_path / "gone")) is None
+    assert advice_for(tmp_path / "crt") == advice_for(tmp_path / "gone") == "the client certificate is not accepted"

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.impersonation import impersonation
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import impersonation
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import MalformedError
 
 

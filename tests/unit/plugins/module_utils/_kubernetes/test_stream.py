@@ -9,8 +9,10 @@ import json
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.answers import requested_delay
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.listing import ApiError
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
+    ApiError,
+    requested_delay,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
     Backoff,
     GarbledError,

@@ -8,8 +8,8 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.advice import about_path, explanation
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import about_path, explanation
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import TokenConfiguration
 
 NOBODY = "no credentials were sent: give config.api_key, or a kubeconfig with a user"

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Requests to the API server: one list, page by page, each answer bounded in time and size.
 
+Pages are read as raw JSON: the kubernetes client's models are slow on thousands of objects, and refuse some fields.
+
 https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
 """
 
@@ -10,6 +12,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 import time
 from concurrent.futures import Future
 from dataclasses import dataclass, replace
@@ -18,19 +21,16 @@ from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeV
 from urllib.parse import urlencode
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread, within
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.advice import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import forget_tokens
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
     about_break,
     about_path,
     about_tls,
     explanation,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.answers import (
     message_of,
-    requested_delay,
-    retry_delay,
     root_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_connection import (
     ListConnection,
     list_connection,
@@ -42,7 +42,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resou
     page_of,
     without_bulk,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_credentials import forget_tokens
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     ClusterError,
     DiscoveryError,
@@ -53,6 +52,8 @@ MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
 MAX_RESTARTS = 3
 MAX_RETRIES = 10
+MAX_RETRY_AFTER = 300.0
+_SECONDS = re.compile(r"[0-9]{1,9}")
 _CHUNK = 1024 * 1024
 _ERROR_BYTES = 64 * 1024
 _GONE = 410
@@ -192,6 +193,19 @@ def _get(connection: ApiConnection, listing: ListRequest, over: ListConnection, 
         left = max(deadline - time.monotonic(), _LEAST_TIMEOUT)
         answer = _get_once(connection, replace(listing, timeout=left), over, path, budget)
     return answer
+
+
+def requested_delay(headers: Mapping[str, str]) -> float:
+    """Return the seconds in ``Retry-After``, up to MAX_RETRY_AFTER; 0 if the header is missing or a date."""
+    text = headers.get("Retry-After") or ""
+    return min(float(text), MAX_RETRY_AFTER) if _SECONDS.fullmatch(text) else 0.0
+
+
+def retry_delay(status: int, headers: Mapping[str, str]) -> Optional[float]:
+    """Return the seconds after which to repeat a request: for a 429 or a 5xx with ``Retry-After``, otherwise None."""
+    if (status == 429 or status >= 500) and _SECONDS.fullmatch(headers.get("Retry-After") or ""):
+        return requested_delay(headers)
+    return None
 
 
 def _get_once(

@@ -1,0 +1,145 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The TLS context, the proxy and the connection pool for an API server, for lists, watches and port-forwards."""
+
+from __future__ import annotations
+
+import os
+import ssl
+import traceback
+from hashlib import sha256
+from typing import Any, Optional
+from urllib.parse import unquote, urlsplit
+from urllib.request import getproxies
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import TokenConfiguration
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, MissingLibraryError
+
+
+def require_urllib3() -> None:
+    """:raises MissingLibraryError: it is not installed."""
+    try:
+        import urllib3
+    except ImportError:
+        raise MissingLibraryError("urllib3", traceback.format_exc()) from None
+    del urllib3
+
+
+def context_of(configuration: Any) -> ssl.SSLContext:
+    """Create the TLS context.
+
+    :param configuration: a ``TokenConfiguration`` or the kubernetes client's.
+    :raises DiscoveryError: a certificate can't be read.
+    """
+    from urllib3.util import ssl_
+
+    verified = configuration.verify_ssl
+    context: ssl.SSLContext = ssl_.create_urllib3_context(cert_reqs=ssl.CERT_REQUIRED if verified else ssl.CERT_NONE)
+    # What kubectl asks for: the chain, its dates and the host's name. The form of RFC 5280, which urllib3 asks for with
+    # Python 3.13, is not that of the authorities that many clusters made for themselves: they have no key identifiers.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    # A given certificate is trusted even if another one signed it. Before Python 3.10 the flag has no name.
+    context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)
+    try:
+        _load_authorities(context, configuration)
+    except (OSError, ValueError) as error:
+        raise _unreadable("the authority of the API server's certificate", "config.ca_cert", error) from None
+    try:
+        if configuration.cert_file:
+            # With an empty password an encrypted key is an error; without one, OpenSSL would prompt at the terminal.
+            context.load_cert_chain(configuration.cert_file, configuration.key_file, password="")
+    except (OSError, ValueError) as error:
+        raise _unreadable("the client certificate, or its key,", "the kubeconfig's user", error) from None
+    return context
+
+
+def digest_of(configuration: Any) -> bytes:
+    """A digest of all that TLS is set up with. Files count by what they hold, since they are renewed in place."""
+    files = (configuration.ssl_ca_cert, configuration.cert_file, configuration.key_file)
+    settings = (configuration.verify_ssl, configuration.tls_server_name, getattr(configuration, "ca_cert_data", None))
+    return sha256(repr((*settings, *map(_content_of, files))).encode()).digest()
+
+
+def _content_of(path: Optional[str]) -> object:
+    if not path or not os.path.isfile(path):  # a pipe can be read only once
+        return path
+    try:
+        with open(path, "rb") as file:
+            return file.read()
+    except OSError:
+        return path
+
+
+def _load_authorities(context: ssl.SSLContext, configuration: Any) -> None:
+    data = getattr(configuration, "ca_cert_data", None)
+    if configuration.ssl_ca_cert or data:
+        context.load_verify_locations(cafile=configuration.ssl_ca_cert, cadata=data)
+    elif configuration.verify_ssl:
+        context.load_default_certs()
+
+
+def _unreadable(what: str, where: str, error: Exception) -> DiscoveryError:
+    reason = getattr(error, "reason", None) or getattr(error, "strerror", None) or type(error).__name__
+    also = " (or the kubeconfig's certificates)" if where == "config.ca_cert" else ""
+    return DiscoveryError(f"{what} can't be read: {reason}; check {where}{also}")
+
+
+_NO_URL = (
+    "the proxy on the way to the API server (HTTPS_PROXY, HTTP_PROXY or ALL_PROXY of the environment) is not a URL "
+    "such as http://10.0.0.1:3128"
+)
+
+
+def is_proxied(host: Optional[str]) -> bool:
+    """Whether a variable of the environment names a proxy for such a URL. NO_PROXY is not looked at.
+
+    :param host: None for a service account, whose URL begins with https.
+    """
+    scheme = "http" if (host or "").startswith("http:") else "https"
+    return not getproxies().keys().isdisjoint((scheme, "all"))
+
+
+def pool_of(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
+    """Create a urllib3 pool. The kubernetes client decides whether it goes through a proxy.
+
+    :param configuration: a ``TokenConfiguration`` or the kubernetes client's.
+    :raises MissingLibraryError: the proxy needs a library that is not installed.
+    :raises DiscoveryError: the proxy is not a URL.
+    """
+    import urllib3
+
+    if isinstance(configuration, TokenConfiguration):
+        return urllib3.PoolManager(ssl_context=tls)
+    from kubernetes.client import rest
+
+    if configuration.proxy:
+        _normalize_proxy(configuration)
+    try:
+        pool: Any = rest.RESTClientObject(configuration).pool_manager
+    except ImportError:
+        raise MissingLibraryError("PySocks", traceback.format_exc()) from None
+    except (urllib3.exceptions.HTTPError, ValueError):
+        raise DiscoveryError(_NO_URL) from None
+    # The TLS context has both already. The authorities stay: a proxy that speaks TLS itself is verified with them.
+    for key in ("cert_file", "key_file"):
+        pool.connection_pool_kw.pop(key, None)
+    pool.connection_pool_kw["ssl_context"] = tls
+    if configuration.tls_server_name:
+        pool.connection_pool_kw["server_hostname"] = configuration.tls_server_name
+    return pool
+
+
+def _normalize_proxy(configuration: Any) -> None:
+    """Add the scheme where the proxy's URL lacks it, and move its credentials into a header: urllib3 does neither."""
+    import urllib3
+
+    if "://" not in configuration.proxy:
+        configuration.proxy = f"http://{configuration.proxy}"
+    try:
+        parts = urlsplit(configuration.proxy)
+        user, password = unquote(parts.username or ""), unquote(parts.password or "")
+    except ValueError:
+        raise DiscoveryError(_NO_URL) from None
+    if user and parts.scheme in ("http", "https"):
+        configuration.proxy_headers = urllib3.util.make_headers(proxy_basic_auth=f"{user}:{password}")
