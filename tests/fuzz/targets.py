@@ -11,8 +11,8 @@ from typing import Callable
 
 import dns.message
 import dns.rdatatype
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import Question
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import answers as etcd_answers
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import StateQuery
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import replies as etcd_answers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import output
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import decoder, epmd
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import Switchboard
@@ -23,10 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns as dns_strategy
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns_srv, erlang_hosts
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import rancher as _rancher_parse
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
-    nameservers,
-    resolver,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import nameservers, resolver
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip import packet
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import merge
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import parse as _kubernetes_parse
@@ -58,7 +55,7 @@ def term(data: bytes) -> bool:
 def view(data: bytes) -> bool:
     """A member's whole answer to the question for its view."""
     try:
-        Question(_DESIRED, 1.0).parse(decoder.decode(data))
+        StateQuery(_DESIRED, 1.0).parse(decoder.decode(data))
     except (TermError, ClusterError):
         return False
     return True

@@ -15,16 +15,14 @@ import pytest
 
 _FACTOR = 2
 _LIMITS = {
-    "common.settle": ("SETTLE", "UNCHANGED"),
-    "common.beam.watch": ("_OUT",),
-    "ejabberd.join": ("_JOINED",),
-    "ejabberd.leave": ("_OFF",),
-    "erlang.connect": ("_ALONE",),
-    "erlang.prune": ("_STEADY", "_ALONE"),
-    "etcd.changes": ("_PATIENCE",),
+    "common.polling": ("SETTLE", "UNCHANGED"),
+    "common.beam.members": ("_OUT",),
+    "ejabberd.changes": ("_JOINED", "_OFF"),
+    "erlang.connector": ("_ALONE",),
+    "erlang.pruner": ("_STEADY", "_ALONE"),
+    "etcd.changes": ("_UNHEALTHY_TIMEOUT",),
     "etcd.members": ("_COMMIT",),
-    "exec.connect": ("_LISTED",),
-    "exec.prune": ("_OUT",),
+    "exec.changes": ("_LISTED", "_OUT"),
     "rabbitmq.changes": ("_AGREE",),
 }
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import prune
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import pruner
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
@@ -163,7 +163,7 @@ def test_members_that_refuse_each_other_are_told_and_not_torn_again_and_again(re
 
 
 def test_before_otp_25_1_a_node_leaves_while_global_sleeps(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(prune, "_LEAVE", RemoteCall("global", "not_there_yet", []))
+    monkeypatch.setattr(pruner, "_LEAVE", RemoteCall("global", "not_there_yet", []))
     with beams(6) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -359,11 +359,11 @@ def test_what_nobody_saw_is_not_called_done(monkeypatch: pytest.MonkeyPatch) -> 
         join(nodes)
         *staying, stray = nodes
 
-        async def everybody_freezes(_pruner: prune.ErlangPruner, _name: str) -> None:
+        async def everybody_freezes(_pruner: pruner.ErlangPruner, _name: str) -> None:
             for node in nodes:
                 node.freeze()
 
-        monkeypatch.setattr(prune.ErlangPruner, "leave", everybody_freezes)
+        monkeypatch.setattr(pruner.ErlangPruner, "leave", everybody_freezes)
         result = heal(staying, driver_config={"timeout": 3})
         for node in nodes:
             node.thaw()

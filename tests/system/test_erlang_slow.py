@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import connect
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import connector
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import exclusive
 
 from tests.harness.erlang.beam import beams, is_whole, join, wait_whole
@@ -37,7 +37,7 @@ def test_a_busy_member_is_told_and_nobody_has_to_leave(count: int) -> None:
 def test_who_leaves_too_late_comes_back_without_the_run(monkeypatch: pytest.MonkeyPatch) -> None:
     """As if it had become busy right after it was asked for its view."""
     monkeypatch.setattr(exclusive, "_obstacle", lambda *_island: None)
-    monkeypatch.setattr(connect, "_COMES_BACK", 1.0)
+    monkeypatch.setattr(connector, "_COMES_BACK", 1.0)
     with beams(5) as nodes:
         join(nodes)
         busy = nodes[2]

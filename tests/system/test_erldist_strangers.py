@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls import tls_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd as client_epmd
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     GarbledAnswer,
     TlsFailed,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import settle
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common import polling
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
@@ -61,7 +61,7 @@ def test_where_one_call_is_enough_no_other_is_made(files: Files) -> None:
 
 def test_who_stays_neither_in_nor_out_is_told_and_never_pruned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """E5: as an agent of Serf that was pruned and has started from its snapshot."""
-    monkeypatch.setattr(settle, "UNCHANGED", 0.5)
+    monkeypatch.setattr(polling, "UNCHANGED", 0.5)
     members = [{"name": name, "status": status} for name, status in (("web1", "alive"), ("web2", "leaving"))]
     (tmp_path / "web1").write_text(json.dumps(members))
     (tmp_path / "web2").write_text(json.dumps([{**member, "status": "alive"} for member in members]))

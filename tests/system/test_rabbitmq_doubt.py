@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, cast
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import is_gone_call
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import is_gone_call
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
@@ -95,7 +95,7 @@ def test_a_member_gets_its_copies_back_though_runs_are_killed_meanwhile(rabbits:
         staying[0].take_copy_off("shared by two", staying[1])
         members = [*staying, without_disk(lost, stack)]
         everyone = {node.name for node in members}
-        for killed_in in ("_take_off", "_take_in"):
+        for killed_in in ("_remove_replicas", "_join_cluster"):
             kill_in(f"rabbitmq.changes.Changes.{killed_in}", params(members), tmp_path)
             assert staying[0].copies("orders") == everyone - {lost.name}
         assert staying[0].members() == everyone

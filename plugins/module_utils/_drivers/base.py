@@ -36,19 +36,21 @@ from __future__ import annotations
 from typing import Callable, Mapping, NamedTuple, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 Report = Callable[[Action, Outcome], None]
+"""The callback that takes the outcome of an action."""
 Problems = Mapping[Action, Optional[str]]
-"""Each action -> None if it is done, or the reason why it failed."""
+"""For each action the reason why it failed, or None if it is done."""
+_ALWAYS_QUERIED = 64
+NOT_ASKED = Unreachable("it was not asked: there are too many nodes that discovery does not list", phase="none")
 
 
 class Phase(NamedTuple):
-    """One part of reading a member. ``advice`` is for users whose member fails in it, and ``guide`` the page of the
-    documentation, with an anchor, that tells more."""
+    """One step in reading a member, with advice and a documentation link (``guide``) for when the step fails."""
 
     name: str
     advice: str
@@ -56,20 +58,22 @@ class Phase(NamedTuple):
 
 
 class Driver:
-    """A driver keeps its connections open until it is closed, over any number of rounds.
+    """The base of all drivers. A driver keeps its connections open until it is closed, over any number of rounds.
 
-    ``phases``: what has to work before a member gives its view, in this order. An ``Unreachable`` names the one that
-    failed; without a name it is the last one.
+    ``phases``: the steps that must succeed, in order, before a member returns its view. An ``Unreachable`` names the
+    phase that failed, and means the last phase if it names none.
     """
 
     preparation: str = ""
-    """What it does before the first change of a run, in words for check mode."""
+    """What the driver does before the first change of a run, as check mode reports it."""
     phases: Sequence[Phase] = (Phase("view", "look at what reads the members", "architecture"),)
+
+    _rules: Rules
 
     @property
     def rules(self) -> Rules:
-        """How the members that were observed last are joined and left."""
-        raise NotImplementedError
+        """The rules for joining and leaving. A driver sets ``_rules``, or derives them from its last observation."""
+        return self._rules
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Read the views of the desired nodes, and of the in-scope peers that they list. A view that could not be read
@@ -96,6 +100,14 @@ class Driver:
 
 
 def report_problems(problems: Problems, report: Report) -> None:
-    """Report actions of which each is either done, if its problem is None, or failed."""
+    """Report each action as ``Failed`` if it has a problem, and otherwise as ``Done``."""
     for action, problem in problems.items():
         report(action, Done() if problem is None else Failed(problem))
+
+
+def most_undesired(desired: int) -> int:
+    """Return how many undesired members are queried at most. A longer list of peers is not credible.
+
+    :param desired: the number of nodes that discovery lists.
+    """
+    return max(_ALWAYS_QUERIED, 4 * desired)

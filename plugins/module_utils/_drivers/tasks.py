@@ -57,10 +57,6 @@ class TaskDriver(Driver):
         self._rules = rules
         self._last: Optional[Observation] = None
 
-    @property
-    def rules(self) -> Rules:
-        return self._rules
-
     def forget_views(self) -> None:
         """Discard the last views as stale, so that :meth:`settle` reads new ones."""
         self._last = None

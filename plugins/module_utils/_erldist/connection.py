@@ -28,7 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.handshake import Handshake
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import TermError
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls, TlsStream
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls, TlsStream
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.wire import Wire
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
     Address,

@@ -12,6 +12,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+
 MAX_ATOM_CHARACTERS = 255
 MAX_INTEGER_BYTES = 1024
 """Far more than any member sends, and few enough for Python to print."""
@@ -94,3 +96,18 @@ class Pairs:
 def charlist(text: str) -> list[int]:
     """``"text"`` as Erlang writes it: the list of its code points."""
     return [ord(character) for character in text]
+
+
+def names_in(answer: Any, asked: str) -> frozenset[str]:
+    """Return the node names in a term.
+
+    :param asked: the query that returned the term, for messages.
+    :raises UnreachableError: the term is not a list of printable atoms.
+    """
+    if answer == []:
+        return frozenset()
+    if not isinstance(answer, list) or not set(map(type, answer)) <= {Atom}:
+        raise UnreachableError(f"{asked} gave no list of node names")
+    if not all(map(str.isprintable, answer)):
+        raise UnreachableError(f"{asked} gave a name that cannot be printed")
+    return frozenset(map(str, answer))

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where an interruption may fall: between atomic parts, never inside one.
+"""Confines interruptions to the gaps between atomic parts of a change.
 
-An interruption is the cancellation of :meth:`Driver.perform`. Each part that has begun is finished, and no other one is
-begun. A second interruption ends them at once.
+An interruption is the cancellation of :meth:`Driver.perform`. Parts that have started run to their end, and no new part
+starts. A second interruption ends the running parts at once.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 async def atomic(part: Callable[[], Awaitable[T]]) -> T:
-    """Run one part to its end, and only then be interrupted."""
+    """Run a part to its end, deferring an interruption until then."""
     task = asyncio.ensure_future(part())
     try:
         return await asyncio.shield(task)
@@ -30,7 +30,7 @@ async def atomic(part: Callable[[], Awaitable[T]]) -> T:
 
 
 async def changed(action: Action, change: Callable[[], Awaitable[Outcome]], report: Report) -> None:
-    """Carry out one action to its end and report it, and only then be interrupted."""
+    """Perform and report one action as an atomic part."""
 
     async def part() -> None:
         report(action, await change())
@@ -39,7 +39,7 @@ async def changed(action: Action, change: Callable[[], Awaitable[Outcome]], repo
 
 
 async def side_by_side(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
-    """Run all of it at the same time. An interruption is one of each, and waits for all of them to end."""
+    """Run parts concurrently. An interruption is passed to each part, and raised once all have ended."""
     tasks = [asyncio.ensure_future(part()) for part in parts]
     try:
         return list(await asyncio.gather(*tasks))
@@ -53,10 +53,10 @@ async def side_by_side(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
 
 
 async def finished(begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]) -> None:
-    """Begin many parts that have one end in common, such as a look at the members, and finish those that were begun.
+    """Start many parts, then run one final step for those that started, such as verifying them.
 
-    :param begin: an interruption falls between its parts.
-    :param finish: runs to its end in any case; it knows which parts were begun.
+    :param begin: starts the parts, and can be interrupted between them.
+    :param finish: runs to its end in any case.
     """
     try:
         await begin()

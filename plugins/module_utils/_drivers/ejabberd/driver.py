@@ -11,17 +11,18 @@ from __future__ import annotations
 from typing import Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import BeamDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import (
+    BEAM,
+    BeamDriver,
+    check_source,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.join import Joiner
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.leave import Leaver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import EjabberdQuestion
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import Joiner, Leaver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import EjabberdQuery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
 
 OPTIONS = DriverOptions(BEAM, erlang_names=True, policy=("accept_loss",), check_source=check_source)
@@ -36,12 +37,7 @@ class EjabberdDriver(BeamDriver):
             comes_back=True,
             accept_loss=topology.policy.accept_loss,
         )
-        self._members = BeamMembers(topology.driver_config, Opener(topology), EjabberdQuestion)
-        super().__init__(self._members)
-
-    @property
-    def rules(self) -> Rules:
-        return self._rules
+        super().__init__(BeamMembers(topology.driver_config, Opener(topology), EjabberdQuery))
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
         if stage[0].kind == PRUNE:

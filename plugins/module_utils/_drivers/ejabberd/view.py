@@ -21,13 +21,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     tuple_of,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.names import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.question import (
-    ViewQuestion,
-    returned,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery, returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 
@@ -71,15 +68,15 @@ node has enabled yet, and its own that not every member has. How many records ot
 
 _RUNS = call("lists", "keymember", atom("ejabberd"), integer(1), call("application", "which_applications"))
 _ANSWER = tuple_of(KNOWN, RUNNING, TABLES_WITH_RECORDS, call("init", "get_status"), _RARE)
-QUESTION = evaluation(if_true(operation("andalso", _RUNS, IS_LOADED), _ANSWER, atom(_NOT_RUNNING)), {})
+_VIEW_CALL = evaluation(if_true(operation("andalso", _RUNS, IS_LOADED), _ANSWER, atom(_NOT_RUNNING)), {})
 """Asks for the members, and for the tables with records. An ejabberd that is starting or is loading its tables answers
 that it does not run."""
 
 
-class EjabberdQuestion(ViewQuestion):
+class EjabberdQuery(ViewQuery):
     """The same question whoever is desired."""
 
-    calls = (QUESTION,)
+    calls = (_VIEW_CALL,)
 
     def __init__(self, desired: frozenset[str]) -> None:
         self.desired = desired

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The erlang driver: it talks to all members concurrently over the Erlang distribution protocol, as a hidden node.
+"""The Erlang driver, which connects to all members as a hidden node over the distribution protocol.
 
-Which way of pruning and healing is safe depends on the members' own settings; each was tried on real clusters.
+The safe way to prune and to heal depends on the members' own settings. Each way was tried on real clusters.
 """
 
 from __future__ import annotations
@@ -11,12 +11,15 @@ from __future__ import annotations
 from typing import Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import BeamDriver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.options import BEAM, check_source
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.connect import ErlangConnector
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import (
+    BEAM,
+    BeamDriver,
+    check_source,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.connector import ErlangConnector
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import own_mfa
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.prune import ErlangPruner
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.pruner import ErlangPruner
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     CALLS,
@@ -60,8 +63,7 @@ class ErlangDriver(BeamDriver):
 
     @property
     def rules(self) -> Rules:
-        """By what the last observation showed. Nothing is known about a user's own function, so the cautious value is
-        assumed for it."""
+        """The rules for the mesh as last observed. A user's own function is unknown, so it gets the cautious rules."""
         disconnects = "disconnect" in self._by_link
         return self._kind(
             reversible=disconnects,

@@ -13,6 +13,7 @@ never sent. A restart of the node ends the fence.
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import hmac
 from typing import Any, Optional, Sequence
@@ -34,8 +35,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     unless_it_fails,
     variable,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import CookieRejected
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 
 _PURPOSE = b"selfheal.cluster fence of "
 _NOT_FENCED = "not_fenced"
@@ -61,7 +67,7 @@ LEAVE = if_true(
     call("global", "disconnect"),
     atom(_MUST_LEAVE),
 )
-"""What a member does to drop all its links, see :func:`has_to_be_told_to_leave`."""
+"""The form with which a member drops all its links, see :func:`needs_leave_call`."""
 _CHANGE = block(
     match(
         _BEFORE,
@@ -85,25 +91,30 @@ _FENCE = unless_it_fails(_CHANGE, block(_RESTORE, atom(_NOT_FENCED)))
 _UNFENCE = block(_RESTORE, operation("=/=", call("erlang", "get_cookie"), _NEW))
 
 
-def has_to_be_told_to_leave(answer: Any) -> bool:
-    """Whether the member needs a call to leave: before OTP 25.1 there is no ``global:disconnect/0``."""
+def needs_leave_call(answer: Any) -> bool:
+    """Return True if the member could not evaluate ``LEAVE``: before OTP 25.1 there is no ``global:disconnect/0``."""
     return bool(answer == _MUST_LEAVE)
 
 
 class Fence:
-    """:param cookie: the cluster's."""
+    """Builds the calls that fence and unfence a node.
+
+    :param cookie: the cluster's cookie.
+    """
 
     def __init__(self, cookie: str) -> None:
         self._cookie = cookie.encode("latin-1")
 
     def cookie_of(self, name: str) -> str:
-        """The cookie of the fenced node: HMAC-SHA-256 (RFC 2104) in hexadecimal."""
+        """Return the cookie of a fenced node: HMAC-SHA-256 (RFC 2104) in hexadecimal."""
         return hmac.new(self._cookie, _PURPOSE + name.encode(), hashlib.sha256).hexdigest()
 
     def leave_call(self, name: str, members: Sequence[str]) -> RemoteCall:
-        """The call on the node itself that changes its cookies for all other nodes and then drops all its links. If one
-        of the changes has no effect, the node restores all cookies and stays: a pair that can still link would split
-        the cluster. On a node that is fenced already, the saved cookies stay as they are."""
+        """Build the call in which a node changes its cookies for all other nodes and then drops all its links.
+
+        If any change has no effect, the node restores all cookies and stays, because a pair that can still link would
+        split the cluster. A node that is already fenced keeps its saved cookies.
+        """
         names = [Atom(member) for member in members if member != name]
         return evaluation(_FENCE, {"Members": names, "New": Atom(self.cookie_of(name))})
 
@@ -112,6 +123,30 @@ class Fence:
         return "its cookies could not all be changed, so that nothing was done" if answer == _NOT_FENCED else None
 
     def unfence_call(self, name: str) -> RemoteCall:
-        """The call on the node itself that restores its cookies. It returns true if they are restored, by this call or
-        before it."""
+        """Build the call in which a node restores its cookies. It returns true if they are restored, now or earlier."""
         return evaluation(_UNFENCE, {"New": Atom(self.cookie_of(name))})
+
+
+class FencedOpener(Opener):
+    """An opener that also reaches fenced nodes. ``fenced``: the nodes that accepted the cookie of their fence."""
+
+    def __init__(self, topology: Topology) -> None:
+        super().__init__(topology)
+        self.fence = Fence(self._cookies[0])
+        self.fenced: set[str] = set()
+
+    async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
+        """Try the cluster's cookie, the fence's cookie, and the cluster's again: another run may unfence the node."""
+        self.fenced.discard(node.name)
+        try:
+            return await super().open(node, calls)
+        except CookieRejected as error:
+            rejected = error
+        try:
+            connection = await self._open_with(self.fence.cookie_of(node.name), node, calls)
+        except CookieRejected:
+            with contextlib.suppress(CookieRejected):
+                return await super().open(node, calls)
+            raise rejected from None
+        self.fenced.add(node.name)
+        return connection

@@ -1,24 +1,105 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The members of a mesh: what connects to them and what reads their views."""
+"""Reads the views of a mesh, in which the links are the membership."""
 
 from __future__ import annotations
 
-from typing import Optional
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any, Mapping, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fenced import FencedOpener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mesh import Mesh
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery, returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fence import FencedOpener
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import Mfa
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import table_call, table_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import State, StateQuery, view_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+
+_SERVER_TIMEOUT = 2.0
+"""Seconds for a member's ``global`` or RabbitMQ to respond. After that the member is read without that server, and
+does not count as unresponsive."""
+
+
+@dataclass
+class Mesh:
+    """What the views so far show about the mesh. A flag is set as soon as one member has it, see :class:`State`.
+
+    ``rejoined``: the nodes that this run made leave and rejoin.
+    """
+
+    global_mesh: bool = False
+    exclusive: bool = False
+    by_hand: bool = False
+    rejoined: set[str] = field(default_factory=set)
 
 
 class ErlangMembers(BeamMembers):
-    """``fencing`` is None where the policy does not fence."""
+    """The members of a mesh. ``fencing`` is None unless the policy fences.
+
+    :param list_nodes: the user's own function for listing peers, if any.
+    """
 
     def __init__(self, topology: Topology, list_nodes: Optional[Mfa]) -> None:
         self.fencing = FencedOpener(topology) if topology.policy.fence else None
-        self.mesh = Mesh(topology.driver_config, list_nodes)
-        super().__init__(topology.driver_config, self.fencing or Opener(topology), self.mesh.question_about)
+        self.mesh = Mesh()
+        query = partial(_MeshQuery, self.mesh, topology.driver_config, list_nodes)
+        super().__init__(topology.driver_config, self.fencing or Opener(topology), query)
+
+
+class _MeshQuery(ViewQuery):
+    """The query for a member's state, and for its peers: its links, or what the user's function returns."""
+
+    def __init__(
+        self, mesh: Mesh, config: Mapping[str, Any], list_nodes: Optional[Mfa], desired: frozenset[str]
+    ) -> None:
+        self.desired = desired
+        self._mesh = mesh
+        self._list_nodes = list_nodes
+        self._timeout: float = config["timeout"]
+        self._server_timeout = min(_SERVER_TIMEOUT, self._timeout / 2)
+        self._query = query = StateQuery(desired, self._server_timeout, config["mesh_only"])
+        self.calls = (query.without_global, list_nodes.call()) if list_nodes else (query.with_global,)
+
+    async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
+        if self._list_nodes:
+            return await self._custom_view(connection, self._list_nodes, *answers)
+        busy = isinstance(answers[0], BadRpc)
+        if busy:
+            answers = await connection.call_all([self._query.without_global], self._timeout)
+        state = self._record_state(answers[0])
+        if connection.name in self._mesh.rejoined:
+            state = state._replace(rejoined=False)
+        table = await self._read_table(connection, state)
+        return view_of(connection.name, state, self.desired, connection.own_name, table, busy)
+
+    async def _custom_view(
+        self, connection: NodeConnection, list_nodes: Mfa, answer: CallResult, listing: CallResult
+    ) -> View:
+        state = self._record_state(answer)
+        if isinstance(listing, BadRpc):
+            raise UnreachableError(list_nodes.problem(connection.name, list_nodes.call(), listing))
+        peers = names_in(listing, "list_nodes") - {connection.own_name, connection.name}
+        return View(connection.name, peers, stopping=state.stopping, table=await self._read_table(connection, state))
+
+    def _record_state(self, answer: CallResult) -> State:
+        state = self._query.parse(returned(answer))
+        self._mesh.global_mesh |= state.global_mesh
+        self._mesh.exclusive |= state.exclusive
+        self._mesh.by_hand |= state.by_hand
+        return state
+
+    async def _read_table(self, connection: NodeConnection, state: State) -> Optional[TableReport]:
+        if not state.may_have_table:
+            return None
+        (answer,) = await connection.call_all([table_call(self._server_timeout)], self._timeout)
+        return table_in(returned(answer))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The question for a member's view, and its answer (pure: terms in, view out)."""
+"""Builds the query for a member's state, and parses its answer into a view. No I/O."""
 
 from __future__ import annotations
 
@@ -22,10 +22,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     tuple_of,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.names import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table import MAY_HAVE_ONE
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import MAY_HAVE_TABLE
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, names_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
@@ -35,8 +34,8 @@ _LONG_AGO = 10**9
 
 _NOW = call("erlang", "monotonic_time", atom("second"))
 _MARK = atom("selfheal_cluster_rejoined")
-REMEMBER_REJOINING = call("persistent_term", "put", _MARK, _NOW)
-"""What a member does that is about to leave and rejoin. A restart of the member discards the mark."""
+MARK_REJOIN = call("persistent_term", "put", _MARK, _NOW)
+"""The form with which a member records that it is about to leave and rejoin. A restart discards the mark."""
 
 _DESIRED, _VISIBLE, _MISSING = (variable(name) for name in ("Desired", "Visible", "Missing"))
 _COMPARE = (
@@ -58,7 +57,7 @@ _STATE = (
 _SYNCED = call("gen_server", "call", atom("global_name_server"), atom("get_synced"), variable("Milliseconds"))
 
 
-class Question:
+class StateQuery:
     """One expression that a member evaluates.
 
     The member compares its view with the desired names itself and returns only the difference: in a healthy cluster of
@@ -72,7 +71,7 @@ class Question:
     def __init__(self, desired: Collection[str], global_timeout: float, mesh_only: bool = False) -> None:
         self.desired = frozenset(desired)
         self._milliseconds = int(global_timeout * 1000)
-        self._has_table = atom("false") if mesh_only else MAY_HAVE_ONE
+        self._has_table = atom("false") if mesh_only else MAY_HAVE_TABLE
         self.with_global = self._call(operation("--", _VISIBLE, _SYNCED))
         self.without_global = self._call(_VISIBLE)
 
@@ -82,7 +81,10 @@ class Question:
         return evaluation(expression, {"Desired": names, "Milliseconds": self._milliseconds})
 
     def parse(self, answer: Any) -> State:
-        """:raises UnreachableError: this question cannot have this answer."""
+        """Parse a member's answer.
+
+        :raises UnreachableError: the answer is malformed.
+        """
         if not isinstance(answer, tuple) or len(answer) != len(_STATE) + 2:
             raise UnreachableError("its answer to the query for its view is malformed")
         missing, extra, hidden, status, hidden_flag, *kernel, rejoined_ago, tabled, unsynced = answer

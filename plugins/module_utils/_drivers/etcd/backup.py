@@ -16,7 +16,7 @@ import os
 import re
 import shutil
 import time
-from typing import Any, Mapping, NamedTuple, Optional
+from typing import NamedTuple
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import Gateway
 
@@ -30,14 +30,6 @@ class Backup(NamedTuple):
     folder: str
     keep: int
     seconds: float
-
-
-def backup_of(config: Mapping[str, Any]) -> Optional[Backup]:
-    """
-    :param config: ``driver_config``.
-    """
-    folder = config["backup"]
-    return Backup(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
 
 
 async def save(gateway: Gateway, topology: str, backup: Backup) -> None:

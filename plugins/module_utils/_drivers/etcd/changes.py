@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Any
+from typing import Awaitable, Callable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.answers import Listed, list_in, status_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import (
     NOT_FOUND,
     UNAVAILABLE,
@@ -19,7 +18,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gat
     Refused,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.members import EtcdMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table import in_words, start_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import Listed, list_in, status_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import start_advice, start_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
@@ -31,7 +31,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
-_PATIENCE = 8.0
+_UNHEALTHY_TIMEOUT = 8.0
 """Seconds in which etcd may call its cluster unhealthy: members have to be connected for 5 s before a change."""
 _CATCHES_UP = 30.0
 """Seconds for a newcomer to catch up before it is left to a later run; one with little data takes 0.2 s."""
@@ -49,7 +49,7 @@ async def add(members: EtcdMembers, action: Action, node: Node) -> Outcome:
 
     async def call(gateway: Gateway) -> Outcome:
         answer = await gateway.call("cluster/member/add", members.seconds, peerURLs=[url], isLearner=True)
-        todo = in_words(start_of(list_in(answer), url, action.node))
+        todo = start_advice(start_of(list_in(answer), url, action.node))
         return Pending(todo, "it is on the list and has not started", is_change=True)
 
     return await _changed(members, action, call)
@@ -98,7 +98,7 @@ async def remove(members: EtcdMembers, action: Action, member: Listed) -> Outcom
     return await _changed(members, action, call)
 
 
-async def hand_over(members: EtcdMembers, leader: str, to: Listed) -> None:
+async def transfer_leadership(members: EtcdMembers, leader: str, to: Listed) -> None:
     """Have another member lead before the leader goes, so that nobody has to wait for an election.
 
     :raises Refused: it is no longer the leader, or the other one is not ready.
@@ -114,13 +114,12 @@ async def _is_off(gateway: Gateway, member: Listed, seconds: float) -> bool:
     return member.id not in {one.id for one in list_in(await gateway.call("cluster/member/list", seconds))}
 
 
-async def _changed(members: EtcdMembers, action: Action, call: Any) -> Outcome:
+async def _changed(members: EtcdMembers, action: Action, call: Callable[[Gateway], Awaitable[Outcome]]) -> Outcome:
     """The outcome of a change. A request that got no answer may be carried out later."""
-    deadline = asyncio.get_running_loop().time() + _PATIENCE
+    deadline = asyncio.get_running_loop().time() + _UNHEALTHY_TIMEOUT
     while True:
         try:
-            outcome: Outcome = await call(members.gateway(str(action.observer)))
-            return outcome
+            return await call(members.gateway(str(action.observer)))
         except Refused as refused:
             is_refused = refused.code in _REFUSED or any(text in str(refused) for text in _NOT_BEGUN)
             if not is_refused:

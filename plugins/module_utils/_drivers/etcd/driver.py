@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The etcd driver: the cluster keeps a table of its members, and changes it by a vote."""
+"""The etcd driver: the cluster keeps a member table, and changes it by a vote."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from typing import Callable, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Phase, Report
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import changed
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.settle import settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_options import TLS
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.answers import Listed
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.backup import backup_of, save
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import settled
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import TLS
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.backup import Backup, save
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.changes import (
     add,
-    hand_over,
     promote,
     remove,
+    transfer_leadership,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import ANSWER, CONNECTION, Refused
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.members import EtcdMembers
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import Listed
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
@@ -39,13 +39,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Outcome, Pending
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
 
 _ID = re.compile(r"[0-9A-Fa-f]{1,16}")
 _POLL = 0.5
-_LATE = 600.0
-"""Seconds for which a snapshot counts: the changes of one run follow one another, and those of a loop need not."""
+_SNAPSHOT_MAX_AGE = 600.0
+"""Seconds for which a snapshot is recent enough. The changes of one run come close together, those of a loop may
+not."""
 _ELECTION = 8.0
 """Seconds for the election of a leader; one takes 1 to 2 with etcd's defaults."""
 
@@ -87,16 +87,14 @@ class EtcdDriver(Driver):
         self._rules = Table(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
         self._table: Optional[MemberTable] = None
         self._topology = topology.name
-        self._backup = backup_of(topology.driver_config)
+        config = topology.driver_config
+        folder = config["backup"]
+        self._backup = Backup(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
         self._saved_at: Optional[float] = None
-        self.preparation = f"save a snapshot in {self._backup.folder}" if self._backup else ""
-
-    @property
-    def rules(self) -> Rules:
-        return self._rules
+        self.preparation = f"save a snapshot in {folder}" if folder else ""
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Where enough members run to elect a leader, wait until they have."""
+        """Observe the members, and wait for an election if they have a quorum but no leader."""
         now = asyncio.get_running_loop().time
         deadline = now() + _ELECTION
         while True:
@@ -112,7 +110,7 @@ class EtcdDriver(Driver):
         return await settled(lambda: self.observe(desired, in_scope), done, _POLL)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
-        held_back = await self._prepare(str(stage[0].observer), desired) if self._backup else None
+        held_back = await self._prepare(str(stage[0].observer), desired)
         if held_back:
             for action in stage:
                 report(action, held_back)
@@ -125,12 +123,12 @@ class EtcdDriver(Driver):
         self._members.close()
 
     async def _prepare(self, member: str, desired: Sequence[Node]) -> Optional[Outcome]:
-        """Save a snapshot, unless there is a late one.
+        """Save a snapshot if a backup is configured and there is no recent one.
 
-        :returns: why nothing may be changed now.
+        :returns: the outcome for all actions if nothing may be changed now.
         """
         now = asyncio.get_running_loop().time()
-        if not self._backup or (self._saved_at is not None and now - self._saved_at < _LATE):
+        if not self._backup or (self._saved_at is not None and now - self._saved_at < _SNAPSHOT_MAX_AGE):
             return None
         try:
             await save(self._members.another_gateway(member), self._topology, self._backup)
@@ -152,10 +150,10 @@ class EtcdDriver(Driver):
         if self._table and self._table.leader == action.node and successor:
             # Without it the others elect one, which takes a second longer.
             with contextlib.suppress(UnreachableError, Refused):
-                await hand_over(self._members, action.node, successor)
+                await transfer_leadership(self._members, action.node, successor)
         return await remove(self._members, action, member)
 
     def _listed(self, name: str) -> Optional[Listed]:
-        """The member of that name, as it is on the list."""
+        """Return the entry in etcd's member list for a name in the plan."""
         entry = self._table.by_name.get(name) if self._table else None
         return next((one for one in self._members.members if entry and one.hex == entry.id), None)

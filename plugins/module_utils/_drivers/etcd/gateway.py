@@ -14,7 +14,7 @@ import ssl
 from dataclasses import dataclass
 from typing import Any, Callable, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, before
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
@@ -105,13 +105,13 @@ class Gateway:
         self.close()
         connection = self._connection = await to_thread(lambda: self._connect(_SILENCE))
         try:
-            await before(deadline, to_thread(lambda: self._hand_over(connection, what, take)))
+            await before(deadline, to_thread(lambda: self._stream_lines(connection, what, take)))
         except DeadlinePassed:
             raise NoAnswer(f"{self} took longer than {seconds:g} s") from None
         finally:
             self._abandon()
 
-    def _hand_over(self, connection: http.client.HTTPConnection, what: str, take: Callable[[bytes], None]) -> None:
+    def _stream_lines(self, connection: http.client.HTTPConnection, what: str, take: Callable[[bytes], None]) -> None:
         try:
             connection.request("POST", f"/v3/{what}", b"{}", self._headers)
             with connection.getresponse() as response:

@@ -8,18 +8,17 @@ from __future__ import annotations
 from typing import Callable, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Phase, Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.settle import settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.connect import ExecConnector
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import settled
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.changes import ExecConnector, ExecPruner
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.commands import (
+    OBSERVER_AND_NODE,
+    template_of,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import (
     COMMAND,
     OUTPUT,
     POLL,
     ExecMembers,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.prune import ExecPruner
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.templates import (
-    OBSERVER_AND_NODE,
-    template_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
@@ -32,7 +31,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
     seconds,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 
@@ -66,16 +64,12 @@ class ExecDriver(Driver):
             template_of(option, getattr(topology, option), OBSERVER_AND_NODE) for option in ("connect", "disconnect")
         )
         config = topology.driver_config
+        # Commands do not show how members link each other, so the topology declares it.
         kind = Transitive if config["transitive"] else Pairwise
         self._rules = kind(reversible=config["reversible"])
         self._connector = ExecConnector(self._members, connect)
         may_be_alive = config["reversible"] if topology.policy.prune_live is None else topology.policy.prune_live
         self._pruner = ExecPruner(self._members, disconnect, spreads=config["transitive"], only_dead=not may_be_alive)
-
-    @property
-    def rules(self) -> Rules:
-        """Commands do not show how members link each other, so the topology says it."""
-        return self._rules
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         return await self._members.observe(desired, in_scope, retry_unreachable=True)
@@ -83,7 +77,7 @@ class ExecDriver(Driver):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        """Observe until a node that answered before answers again: one failed command must not decide."""
+        """Keep observing while a member that responded before is unreachable: one failed command must not decide."""
         return await settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
             lambda seen: done(seen) and not self._members.has_lost(seen),

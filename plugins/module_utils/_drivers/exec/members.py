@@ -1,27 +1,27 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The members, read and changed by the topology's commands."""
+"""Runs the topology's commands, and builds views from what ``list_nodes`` prints.
+
+It also detects when discovery and the cluster use different names, since a live member then looks undesired.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import ipaddress
-from typing import Any, Awaitable, Callable, Iterable, Mapping, Optional, Sequence, TypeVar
+from functools import partial
+from typing import Awaitable, Callable, Iterable, Mapping, Optional, Sequence, TypeVar
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, most_undesired
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic, side_by_side
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.undesired import (
-    NOT_ASKED,
-    most_undesired,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import names as _exec_names
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import process as _exec_process
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import ListedNames, reader_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.templates import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import process
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.commands import (
     OBSERVER,
     Template,
     template_of,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import ListedNames, reader_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
@@ -29,16 +29,18 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 
 COMMAND, OUTPUT = "command", "output"
-"""The phases in which a reading can fail, before the names in it are looked at."""
+"""The phases in which reading a member can fail before its names are compared."""
 POLL = 0.25
-"""Seconds between two readings of the members: each reading runs a command for each of them."""
+"""Seconds between two polls of the members. Each poll runs one command for each member."""
 
 T = TypeVar("T")
 
 
 class ExecMembers:
-    """Reads views with a command for each member. A member that never answered is asked again only where an observation
-    retries it: each try may cost a time-out."""
+    """The members of a cluster, each read by one command.
+
+    A member that never responded is queried again only if an observation retries it, as each try may cost a timeout.
+    """
 
     def __init__(self, topology: Topology) -> None:
         config = topology.driver_config
@@ -55,9 +57,9 @@ class ExecMembers:
     async def observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
     ) -> Observation:
-        """All views at once: those of the desired nodes, then those of the in-scope peers that they list.
+        """Read the views of the desired nodes concurrently, then those of the in-scope peers that they list.
 
-        :param retry_unreachable: also ask members that never answered.
+        :param retry_unreachable: also query members that never responded.
         """
         if retry_unreachable:
             self._unreachable = {}
@@ -67,8 +69,8 @@ class ExecMembers:
         names = frozenset(node.name for node in desired)
         most = most_undesired(len(desired))
         listings = await self._listings(names)
-        if _exec_names.speak_of_others(listings, names) and not await self._is_listed(names, _listed(listings)[:most]):
-            self._unreachable.update((name, _exec_names.nobody_known(found)) for name, found in listings.items())
+        if lists_only_foreign_names(listings, names) and not await self._is_listed(names, _listed(listings)[:most]):
+            self._unreachable.update((name, foreign_names_problem(found)) for name, found in listings.items())
             self._answered.difference_update(listings)
             listings = {}
         listings = self._without_other_names(listings, names)
@@ -81,7 +83,7 @@ class ExecMembers:
         return Observation({name: _view(name, listing) for name, listing in listings.items()}, unreachable)
 
     async def views(self, names: Iterable[str]) -> dict[str, View]:
-        """The current views of the members that answer."""
+        """Return the current views of the members that respond."""
         return {name: _view(name, listing) for name, listing in (await self._listings(names)).items()}
 
     @property
@@ -90,15 +92,15 @@ class ExecMembers:
         return self._observed
 
     def answers(self, name: str) -> bool:
-        """Whether this member, if it was asked, gave a view."""
+        """Return False if the member was queried and returned no view."""
         return name not in self._unreachable
 
     def has_lost(self, seen: Observation) -> bool:
-        """Whether a member that answered before did not answer this time."""
+        """Return True if a member that responded before is unreachable in ``seen``."""
         return not self._answered.isdisjoint(seen.unreachable)
 
     def may_be_desired(self, name: str) -> bool:
-        """Whether this undesired name may belong to a desired node that discovery lists under another name."""
+        """Return True if an undesired name may belong to a node that discovery lists under another name."""
         return name in self._doubtful
 
     async def run(self, template: Template, observer: str, node: Optional[str] = None) -> bytes:
@@ -109,53 +111,49 @@ class ExecMembers:
         values = {"observer": observer, "observer_address": self._address(observer)}
         if node is not None:
             values.update(node=node, node_address=self._address(node))
-        return await _exec_process.run(template.label, template.fill(values), self._timeout)
+        return await process.run(template.label, template.fill(values), self._timeout)
 
     async def run_each(
         self, template: Template, actions: Sequence[Action], problems: dict[Action, Optional[str]]
     ) -> None:
-        """Run a command for each action. An interruption lets those end that run, and starts no other one.
+        """Run a command for each action. After an interruption, running commands finish and no new command starts.
 
-        :param problems: gets why each command failed, or None, once it has ended. Whether it had an effect shows in the
-            views.
+        :param problems: receives for each finished command why it failed, or None. Only the views prove an effect.
         """
 
         async def one(action: Action) -> None:
-            problems[action] = await self._run_one(template, action)
+            try:
+                await self.run(template, str(action.observer), action.node)
+                problems[action] = None
+            except UnreachableError as error:
+                problems[action] = error.reason
 
-        await self.together(_bound(atomic, _bound(one, action)) for action in actions)
+        await self._run_limited(partial(atomic, partial(one, action)) for action in actions)
 
-    async def together(self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
-        """Run all of it, as many at the same time as the option ``parallel`` allows."""
-        places = asyncio.Semaphore(self._parallel)
+    async def _run_limited(self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
+        """Run coroutines concurrently, as many at a time as the option ``parallel`` allows."""
+        slots = asyncio.Semaphore(self._parallel)
 
         async def one(start: Callable[[], Awaitable[T]]) -> T:
-            async with places:
+            async with slots:
                 return await start()
 
-        return await side_by_side(_bound(one, start) for start in starts)
-
-    async def _run_one(self, template: Template, action: Action) -> Optional[str]:
-        try:
-            await self.run(template, str(action.observer), action.node)
-        except UnreachableError as error:
-            return error.reason
-        return None
+        return await side_by_side(partial(one, start) for start in starts)
 
     async def _is_listed(self, names: frozenset[str], observers: Iterable[str]) -> bool:
         listings = await self._listings(observers)
         return any(not listing.names.isdisjoint(names) for listing in listings.values())
 
     def _without_other_names(self, listings: dict[str, ListedNames], desired: frozenset[str]) -> dict[str, ListedNames]:
-        otherwise = _exec_names.called_otherwise(listings, desired)
-        self._unreachable.update((name, _exec_names.other_name(candidates)) for name, candidates in otherwise.items())
+        otherwise = find_renamed(listings, desired)
+        self._unreachable.update((name, renamed_problem(candidates)) for name, candidates in otherwise.items())
         self._answered.difference_update(otherwise)
         self._doubtful = self._doubtful.union(*otherwise.values())
         return {name: listing for name, listing in listings.items() if name not in otherwise}
 
     async def _listings(self, names: Iterable[str]) -> dict[str, ListedNames]:
         asked = sorted(name for name in names if name not in self._unreachable or name in self._answered)
-        found = await self.together(_bound(self._listing, name) for name in asked)
+        found = await self._run_limited(partial(self._listing, name) for name in asked)
         return {name: listing for name, listing in zip(asked, found) if listing}
 
     async def _listing(self, name: str) -> Optional[ListedNames]:
@@ -172,13 +170,9 @@ class ExecMembers:
         return listing
 
     def _address(self, name: str) -> Optional[str]:
-        """The address from discovery; an undesired member has one only if the host in its name is an IP address."""
+        """Return the address from discovery, or else the host in the name if that is an IP address."""
         host = name.rpartition("@")[2]
         return self._addresses.get(name) or (host if _is_ip(host) else None)
-
-
-def _bound(function: Callable[..., Awaitable[T]], *arguments: Any) -> Callable[[], Awaitable[T]]:
-    return lambda: function(*arguments)
 
 
 def _view(observer: str, listing: ListedNames) -> View:
@@ -196,3 +190,41 @@ def _is_ip(host: str) -> bool:
     except ValueError:
         return False
     return True
+
+
+def lists_only_foreign_names(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> bool:
+    """Return True if no member lists any desired node, so that every member would look undesired.
+
+    At least two members have to show this, because a single member may really have only undesired peers.
+    """
+    listed = [listing.names for listing in listings.values()]
+    return len(listed) > 1 and all(listed) and all(names.isdisjoint(desired) for names in listed)
+
+
+def foreign_names_problem(listing: ListedNames) -> Unreachable:
+    """Explain why a member's list is ignored when :func:`lists_only_foreign_names` holds."""
+    first = ", ".join(sorted(listing.names)[:3])
+    return Unreachable(
+        f"it lists {first}, and no member lists a name that discovery gives: does the cluster use other names?"
+    )
+
+
+def find_renamed(listings: Mapping[str, ListedNames], desired: frozenset[str]) -> dict[str, frozenset[str]]:
+    """Find the members that do not list themselves although other members do.
+
+    :param listings: the lists of the desired nodes.
+    :returns: for each such member the names that may be its own: those listed as alive and unknown to discovery.
+    """
+    lacking = {name: listing for name, listing in listings.items() if listing.names and name not in listing.names}
+    if not any(name in listing.names for name, listing in listings.items()):
+        return {}
+    return {name: listing.names - listing.down - desired for name, listing in lacking.items()}
+
+
+def renamed_problem(candidates: frozenset[str]) -> Unreachable:
+    """Explain why the list of a member that :func:`find_renamed` found is ignored."""
+    own = next(iter(candidates)) if len(candidates) == 1 else None
+    first = f" ({' or '.join(sorted(candidates)[:3])})" if candidates else ""
+    return Unreachable(
+        f"it does not list itself, and others do: does the cluster use another name for it{first}?", answers_as=own
+    )

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changing who is a member: the lists of the members decide whether it worked, and not what the calls return."""
+"""Changes the membership of RabbitMQ. The members' lists decide whether a change worked, not the return values."""
 
 from __future__ import annotations
 
@@ -10,13 +10,12 @@ from functools import partial
 from typing import AbstractSet, Callable, Collection, Optional, Union, cast
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.answers import KHEPRI, RabbitView
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.copies import (
-    give_call,
-    take_off_call,
-    take_off_problem,
-    write_off_call,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
+    at_risk_call,
+    at_risk_in,
+    replica_status_call,
+    replica_status_in,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.joining import (
     forget_emptied_call,
@@ -28,14 +27,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     forget_problem,
     lost_problem,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.one_change import is_open
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import (
-    only_call,
-    only_in,
-    shared_call,
-    shared_in,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replicas import (
+    add_replicas_call,
+    clear_pending_replicas_call,
+    remove_replicas_call,
+    remove_replicas_problem,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table import Views, emptied
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import KHEPRI, RabbitView
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import is_undecided
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table_builder import Views, emptied
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
@@ -58,8 +58,9 @@ _AGREE = 10.0
 
 
 class Changes:
-    """
-    :param grow: whether members are given copies of all quorum queues and streams.
+    """Joins and removes members.
+
+    :param grow: whether members get replicas of all quorum queues and streams.
     :param may_lose: whether the policy accepts the loss of a queue or a stream.
     """
 
@@ -69,8 +70,9 @@ class Changes:
         self._may_lose = may_lose
 
     async def make(self, action: Action, views: Views) -> Outcome:
-        """
-        :param views: those that the action was planned from.
+        """Perform one action, and verify it on all members.
+
+        :param views: the views from which the action was planned.
         """
         member = views.get(str(action.observer))
         if not member or not all(map(self._members.answers, {member.observer, action.node} & views.keys())):
@@ -93,35 +95,37 @@ class Changes:
         joins = member.observer not in views[node].peers
         members = _running(member, views)
         problem = await self._forget_others(node, member, views) if joins and member.store != KHEPRI else None
-        problem = problem or (await self._take_in(node, member, members) if joins else None)
+        problem = problem or (await self._join_cluster(node, member, members) if joins else None)
         if problem:
             return problem
-        await self._members.call(member.observer, give_call(node, members, self._grow), _CHANGE)
-        if await until(partial(self._has_copies, node, member.observer), _AGREE):
+        await self._members.call(member.observer, add_replicas_call(node, members, self._grow), _CHANGE)
+        if await until(partial(self._has_replicas, node, member.observer), _AGREE):
             return Done()
         return Pending("some queues or streams have no copy on it yet", "copies are made", is_change=joins)
 
-    async def _take_in(self, node: str, member: RabbitView, members: Collection[str]) -> Optional[_Problem]:
-        # Asked to join one that does not run, a node resets itself all the same.
+    async def _join_cluster(self, node: str, member: RabbitView, members: Collection[str]) -> Optional[_Problem]:
+        # A node resets itself even if the member that it should join does not run.
         await self._members.view(Node(member.observer))
-        # Also off one that is not on the list, as an interrupted run may have left it.
-        problem = await self._take_off(node, member, members)
+        # Even if the node is not listed: an interrupted run may have left its replicas behind.
+        problem = await self._remove_replicas(node, member, members)
         if problem:
             return problem
         is_still_listed = node in member.peers and member.store != KHEPRI
         answer = await self._members.call(node, join_call(member.observer, members, is_still_listed, _WAIT), _CHANGE)
         return _not_done(join_problem(answer), answer)
 
-    async def _take_off(self, node: str, member: RabbitView, members: Collection[str]) -> Optional[_Problem]:
-        """Take off a node the copies that it lost."""
-        answer = await self._members.call(member.observer, take_off_call(node, members, member.store), _CHANGE)
-        return _not_done(take_off_problem(answer), answer)
+    async def _remove_replicas(self, node: str, member: RabbitView, members: Collection[str]) -> Optional[_Problem]:
+        """Remove from their queues the replicas that a node has lost."""
+        answer = await self._members.call(member.observer, remove_replicas_call(node, members, member.store), _CHANGE)
+        return _not_done(remove_replicas_problem(answer), answer)
 
-    async def _has_copies(self, node: str, member: str) -> bool:
-        return not shared_in(await self._members.call(member, shared_call(frozenset({node}), self._grow))).lacking
+    async def _has_replicas(self, node: str, member: str) -> bool:
+        return not replica_status_in(
+            await self._members.call(member, replica_status_call(frozenset({node}), self._grow))
+        ).lacking
 
     async def _prune(self, node: str, member: RabbitView, views: Views) -> Outcome:
-        lost = only_in(await self._members.call(member.observer, only_call(node)))
+        lost = at_risk_in(await self._members.call(member.observer, at_risk_call(node)))
         refused = self._refused(lost)
         if refused:
             return refused
@@ -131,7 +135,7 @@ class Changes:
         problem = _not_done(forget_problem(answer), answer)
         if problem:
             return problem
-        await self._members.call(member.observer, write_off_call(node, members), _CHANGE)
+        await self._members.call(member.observer, clear_pending_replicas_call(node, members), _CHANGE)
         return Done()
 
     def _refused(self, lost: Collection[str]) -> Optional[Failed]:
@@ -139,7 +143,7 @@ class Changes:
         return Failed(lost_problem(refused)) if refused else None
 
     async def _forget_others(self, node: str, member: RabbitView, views: Views) -> Optional[_Problem]:
-        """Take all other members off the list that lost their disks: Mnesia would mix the node up with them."""
+        """Forget all other members that lost their disks, because Mnesia would confuse the node with them."""
         lost = emptied(views, member)
         for one in sorted(lost - {node}):
             problem = await self._forget_emptied(one, member, _running(member, views), lost)
@@ -153,15 +157,15 @@ class Changes:
         view = cast(RabbitView, await self._members.view(Node(node)))
         if view.peers or view.data:
             return Failed("by now it lists other members, or has data")
-        refused = self._refused(only_in(await self._members.call(member.observer, only_call(node, lost))))
-        problem = refused or await self._take_off(node, member, members)
+        refused = self._refused(at_risk_in(await self._members.call(member.observer, at_risk_call(node, lost))))
+        problem = refused or await self._remove_replicas(node, member, members)
         if problem:
             return problem
         answer = await self._members.call(member.observer, forget_emptied_call(node, members), _CHANGE)
         return _not_done(join_problem(answer), answer)
 
     async def _all_agree(self, node: str, is_out: bool, members: Collection[str]) -> bool:
-        """Whether all members that answer list the node, or none of them does."""
+        """Return True if all responding members list the node, or with ``is_out`` if none does."""
         found = []
         for name in sorted(members):
             if self._members.answers(name):
@@ -173,11 +177,11 @@ class Changes:
 
 
 def _running(member: RabbitView, views: Views) -> AbstractSet[str]:
-    """The members of its cluster that answered, itself included."""
+    """Return the members of this member's cluster that responded, including itself."""
     return (member.peers | {member.observer}) & views.keys()
 
 
 def _not_done(problem: Optional[str], answer: object) -> Optional[_Problem]:
     if not problem:
         return None
-    return Unknown(problem) if is_open(answer) else Failed(problem)
+    return Unknown(problem) if is_undecided(answer) else Failed(problem)

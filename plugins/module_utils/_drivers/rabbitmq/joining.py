@@ -10,15 +10,15 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.script import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.one_change import (
-    ALONE,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import boolean
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import (
     CALLS,
-    SHUT_OUT,
+    DISCONNECT_CLIENTS,
+    UNDER_LOCK,
     atoms,
     refused,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import truth
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import DATA
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
@@ -26,7 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms im
 # Clients are shut out first, or a message that was confirmed meanwhile would be deleted.
 _JOIN = f"""
     {CALLS}
-    {SHUT_OUT}
+    {DISCONNECT_CLIENTS}
     Join = fun() -> case Newer of
         true -> rabbit_db_cluster:join(Member, disc);
         false -> rabbit_mnesia:join_cluster(Member, disc)
@@ -51,12 +51,12 @@ _JOIN = f"""
             {{Busy, _, _}} -> Busy
         end after try LetIn(node()) catch _:_ -> ok end end
     end,
-    {ALONE}
+    {UNDER_LOCK}
 """
 # RabbitMQ 4 itself refuses it while RabbitMQ runs there. Mnesia refuses it for a node that shares its tables by now.
 _FORGET_EMPTIED = f"""
     Change = fun() -> try rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Thrown -> Thrown end end,
-    {ALONE}
+    {UNDER_LOCK}
 """
 
 
@@ -68,7 +68,7 @@ def join_call(member: str, members: Iterable[str], listed: bool, seconds: float)
         forget it first.
     :param seconds: for the member to forget it.
     """
-    values = {"Member": Atom(member), "Listed": truth(listed), "Wait": int(seconds * 1000)}
+    values = {"Member": Atom(member), "Listed": boolean(listed), "Wait": int(seconds * 1000)}
     return script(_JOIN, {**values, "Locked": atoms(members)})
 
 

@@ -10,17 +10,21 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.script import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.one_change import (
-    ALONE,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
+    LOST,
+    at_risk_in,
+    boolean,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import (
     CALLS,
-    SHUT_OUT,
+    DISCONNECT_CLIENTS,
+    UNDER_LOCK,
     UNTIL,
     atoms,
+    atoms_in,
     refused,
-    words_in,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import LOST, only_in, truth
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 
@@ -29,7 +33,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms im
 # deletes its data, and disconnects it, also from who asked for it.
 _FORGET = f"""
     {CALLS}
-    {SHUT_OUT}
+    {DISCONNECT_CLIENTS}
     {UNTIL}
     {LOST}
     IsStream = fun(Queue) -> amqqueue:get_type(Queue) =:= rabbit_stream_queue end,
@@ -128,7 +132,7 @@ _FORGET = f"""
                 end
         end
     end,
-    {ALONE}
+    {UNDER_LOCK}
 """
 _IN_THE_WAY = {
     "copies_left": "{} quorum queues or streams do not give up their copy on it now",
@@ -144,32 +148,32 @@ def forget_call(
 
     :param members: see :func:`join_call`.
     :param runs: whether it runs.
-    :param accepted: the queues and streams that may be lost with it, as :func:`only_in` names them.
+    :param accepted: the queues and streams that may be lost with it, as :func:`at_risk_in` names them.
     :param seconds: for each thing that is waited for.
     """
-    values = {"Node": Atom(node), "Store": Atom(store), "Runs": truth(runs), "Wait": int(seconds * 1000)}
+    values = {"Node": Atom(node), "Store": Atom(store), "Runs": boolean(runs), "Wait": int(seconds * 1000)}
     names = [one.encode() for one in accepted]
     return script(_FORGET, {**values, "Accepted": names, "Emptied": [], "Locked": atoms(members)})
 
 
 def lost_problem(lost: Sequence[str]) -> str:
     """
-    :param lost: as :func:`only_in` names them.
+    :param lost: as :func:`at_risk_in` names them.
     """
     return f"by now these would be lost with it: {', '.join(lost[:3])}"
 
 
 def forget_problem(answer: Any) -> Optional[str]:
     """Why the node was not forgotten, or None."""
-    if answer == "ok" or "not_a_cluster_node" in words_in(answer):
+    if answer == "ok" or "not_a_cluster_node" in atoms_in(answer):
         return None
     if answer == "runs":
         return "nothing was done: by now it runs"
     what, detail = answer if isinstance(answer, tuple) and len(answer) == 2 else (None, None)
     if what == "lost":
-        return lost_problem(only_in(detail))
+        return lost_problem(at_risk_in(detail))
     if what == "behind":
-        return f"the other members do not have all of {only_in(detail)[0]} yet"
+        return f"the other members do not have all of {at_risk_in(detail)[0]} yet"
     if what in _IN_THE_WAY:
         return _IN_THE_WAY[what].format(detail)
     return refused(answer)

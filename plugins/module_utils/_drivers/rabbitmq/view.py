@@ -12,19 +12,19 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.question import (
-    ViewQuestion,
-    returned,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery, returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
+    replica_status_call,
+    replica_status_in,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.script import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.answers import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     NO_QUEUES,
     RabbitView,
-    Shared,
+    ReplicaStatus,
     view_in,
     with_own,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import shared_call, shared_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
@@ -112,11 +112,11 @@ _OWN = f"""
 """What a node holds that knows no other one. Members are not asked: each would parse it, to no end."""
 
 
-class RabbitQuestion(ViewQuestion):
+class RabbitQuery(ViewQuery):
     """The same question whoever is desired. The first one is asked for the queues of all too, while the others answer.
 
     :param timeout: seconds for what not every node is asked.
-    :param grow: see :func:`shared_call`.
+    :param grow: see :func:`replica_status_call`.
     """
 
     calls = (script(_STATE, {"Wait": _PARTITIONS}),)
@@ -132,15 +132,15 @@ class RabbitQuestion(ViewQuestion):
         if view.peers and connection.name != self._first:
             return view
         if view.peers:
-            return replace(view, shared=await self._queues(connection))
+            return replace(view, replicas=await self._queues(connection))
         (own,) = await connection.call_all([script(_OWN, {"Store": Atom(view.store)})], self._timeout)
         return with_own(view, returned(own))
 
-    async def _queues(self, connection: NodeConnection) -> Shared:
+    async def _queues(self, connection: NodeConnection) -> ReplicaStatus:
         """On RabbitMQ 4.0 a member does not answer this while another one is frozen, and is well all the same."""
         try:
-            (queues,) = await connection.call_all([shared_call(self.desired, self._grow)], self._timeout)
-            return NO_QUEUES if isinstance(queues, BadRpc) else shared_in(queues)
+            (queues,) = await connection.call_all([replica_status_call(self.desired, self._grow)], self._timeout)
+            return NO_QUEUES if isinstance(queues, BadRpc) else replica_status_in(queues)
         except UnreachableError:
             if connection.closed:
                 raise

@@ -1,35 +1,76 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the drivers of systems on Erlang have in common: how views are read, over connections that stay open."""
+"""The options and the base class of all drivers whose members are Erlang nodes."""
 
 from __future__ import annotations
 
-from typing import Callable, Sequence
+from typing import Any, Callable, Mapping, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.settle import settled
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.transport import PORT_FORWARD
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import settled
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import TLS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+    Option,
+    StrategyOptions,
+    count,
+    port,
+    seconds,
+)
 
-_POLL = 0.1
+BEAM: Mapping[str, Option] = {
+    "cookie": Option(no_log=True),
+    "cookie_file": Option("path"),
+    "epmd_port": port(4369),
+    "node_name": Option(check=check_node_name),
+    "parallel": count(64),
+    "port": port(),
+    "timeout": seconds(5.0),
+    "tls": TLS,
+    "transport": Option(default="direct", choices=("direct", PORT_FORWARD)),
+}
+
+
+def check_source(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
+    """Check that the transport can reach the nodes of the strategy.
+
+    :raises OptionError: it cannot.
+    """
+    if config["transport"] == PORT_FORWARD and not options.asks_kubernetes:
+        raise OptionError(
+            "driver_config.transport",
+            "'port_forward' goes through the API server that strategy 'kubernetes' asks, and the strategy is "
+            f"{strategy!r}: use strategy 'kubernetes', or transport 'direct'",
+        )
 
 
 class BeamDriver(Driver):
-    """A subclass connects and prunes."""
+    """The base of drivers that observe Erlang nodes over persistent connections. A subclass connects and prunes."""
+
+    _poll = 0.1
 
     def __init__(self, members: BeamMembers) -> None:
         self.phases = members.phases
-        self._observed = members
+        self._members = members
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        return await self._observed.observe(desired, in_scope, retry_unreachable=True)
+        return await self._observe(desired, in_scope, retry_unreachable=True)
 
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await settled(lambda: self._observed.observe(desired, in_scope, retry_unreachable=False), done, _POLL)
+        return await settled(lambda: self._observe(desired, in_scope, retry_unreachable=False), done, self._poll)
 
     async def close(self) -> None:
-        await self._observed.close()
+        await self._members.close()
+
+    async def _observe(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
+    ) -> Observation:
+        return await self._members.observe(desired, in_scope, retry_unreachable)

@@ -1,15 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds Erlang expressions in the Abstract Format (ERTS User's Guide), with 0 for each line number, and the call that
-evaluates one."""
+"""Builds the calls in which a member evaluates Erlang code, given as source text or as forms.
+
+Forms follow the Abstract Format of the ERTS User's Guide, with 0 for each line number.
+"""
 
 from __future__ import annotations
 
 from typing import Any, Mapping, Tuple
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, charlist
 
 Form = Tuple[Any, ...]
 
@@ -88,7 +90,7 @@ def for_each(pattern: Form, source: Form, value: Form) -> Form:
 
 
 def evaluation(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
-    """The call in which a member evaluates the expression.
+    """Build the call that evaluates a form on a member.
 
     :param bindings: the values of its variables, by name.
     """
@@ -96,3 +98,18 @@ def evaluation(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
     no_handler = Atom("none")
     bound = [(Atom(name), value) for name, value in bindings.items()]
     return RemoteCall("erl_eval", "expr", [expression, bound, no_handler, no_handler, Atom("value")])
+
+
+def script(source: str, bindings: Mapping[str, Any]) -> RemoteCall:
+    """Build the call that parses and evaluates source text on a member. Long code is unreadable as forms.
+
+    :param source: expressions, the last of which yields the answer. It never contains outside data.
+    :param bindings: the values of its variables, by name.
+    """
+    second, none = integer(2), atom("none")
+    tokens = call("erlang", "element", second, call("erl_scan", "string", variable("Source")))
+    parsed = call("erlang", "hd", call("erlang", "element", second, call("erl_parse", "parse_exprs", tokens)))
+    answer = call("erl_eval", "expr", parsed, variable("Bindings"), none, none, atom("value"))
+    # erl_eval needs the bindings sorted by name.
+    bound = [(Atom(name), bindings[name]) for name in sorted(bindings)]
+    return evaluation(answer, {"Source": charlist(f"begin {source} end."), "Bindings": bound})

@@ -1,27 +1,20 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The open connections to the members, and the views that they give."""
+"""Reads the views of Erlang nodes and calls them, over connections that stay open."""
 
 from __future__ import annotations
 
 import asyncio
-from typing import AbstractSet, Any, Callable, Mapping, Optional, Sequence
+from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.phases import phases_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.question import ViewQuestion
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.undesired import (
-    NOT_ASKED,
-    most_undesired,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, most_undesired
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener, phases_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until_it_lasts
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
-    HANDSHAKE,
-    BadRpc,
-    ConnectionLost,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import HANDSHAKE, BadRpc, ConnectionLost
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
@@ -29,36 +22,40 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 _SLOW_START = 0.25
 """Seconds after which an opening no longer counts towards ``parallel``: a host that drops packets must not hold a
 slot."""
+_OUT = 5.0
+"""Seconds within which all members have to drop a pruned node."""
+STAYS_OUT = 1.0
+"""Seconds for which the views are watched after that. A node whose own code reconnects it was back within 0.9."""
 
 
 class BeamMembers:
-    """Members that are nodes of Erlang, whatever runs on them.
+    """The members of a cluster of Erlang nodes, whatever application they run.
 
-    :param config: the driver's, of which ``timeout`` and ``parallel`` matter here.
-    :param question_about: makes the question for a view when these nodes are desired.
+    :param config: the driver's config.
+    :param query_for: builds the view query for a set of desired names.
     """
 
     def __init__(
         self,
         config: Mapping[str, Any],
         opener: Opener,
-        question_about: Callable[[frozenset[str]], ViewQuestion],
+        query_for: Callable[[frozenset[str]], ViewQuery],
     ) -> None:
         self.phases = phases_of(config)
         self._timeout: float = config["timeout"]
         self._parallel: int = config["parallel"]
         self._opener = opener
-        self._question_about = question_about
-        self._question = question_about(frozenset())
+        self._query_for = query_for
+        self._query = query_for(frozenset())
         self._connections: dict[str, NodeConnection] = {}
         self._unreachable: dict[str, Unreachable] = {}
 
     async def observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
     ) -> Observation:
-        """All views at once: those of the desired nodes, then those of the in-scope peers that they list.
+        """Read the views of the desired nodes concurrently, then those of the in-scope peers that they list.
 
-        :param retry_unreachable: also ask nodes that were unreachable before.
+        :param retry_unreachable: also query nodes that were unreachable before.
         """
         if retry_unreachable:
             self._unreachable = {}
@@ -72,32 +69,33 @@ class BeamMembers:
         views.update(await self.views([Node(name) for name in undesired[:most]], names))
         relevant = names.union(undesired)
         if retry_unreachable:
-            self._close_all_but(relevant)
+            for name in self._connections.keys() - relevant:
+                self._connections.pop(name).close()
         return Observation(views, {name: why for name, why in self._unreachable.items() if name in relevant})
 
     async def views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
-        """The views of those ``nodes`` that answer."""
+        """Return the views of the ``nodes`` that respond."""
         asked = [node for node in nodes if node.name not in self._unreachable]
-        if self._question.desired != desired:
-            self._question = self._question_about(desired)
+        if self._query.desired != desired:
+            self._query = self._query_for(desired)
         await self._opener.look_up([node for node in asked if not self.answers(node.name)])
-        places = asyncio.Semaphore(self._parallel)
-        found = await asyncio.gather(*(self._view(node, places) for node in asked))
+        slots = asyncio.Semaphore(self._parallel)
+        found = await asyncio.gather(*(self._view(node, slots) for node in asked))
         return {view.observer: view for view in found if view}
 
     async def view(self, node: Node) -> View:
-        """The view of one node. Unlike with :meth:`views`, a failure does not mark the node as unreachable.
+        """Return the view of one node. Unlike in :meth:`views`, a failure does not mark the node as unreachable.
 
-        :raises UnreachableError: it gave no view.
+        :raises UnreachableError: the node returned no view.
         """
-        return await self._ask(node, asyncio.Semaphore(1))
+        return await self._read_view(node, asyncio.Semaphore(1))
 
     async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
-        """One call on a member that has answered before.
+        """Make one call on a connected member.
 
-        :param extra: seconds on top of the driver's time-out, for a call that may block for long.
-        :raises UnreachableError: it no longer answers.
-        :raises BadRpc: the call failed there.
+        :param extra: seconds added to the driver's timeout, for a call that may block for long.
+        :raises UnreachableError: the member no longer responds.
+        :raises BadRpc: the call failed on the member.
         """
         connection = self._connections.get(name)
         if not connection:
@@ -111,8 +109,8 @@ class BeamMembers:
         connection = self._connections.get(name)
         return connection is not None and not connection.closed
 
-    def silence(self, name: str) -> Optional[str]:
-        """Why the node gave no answer when it was asked last; None if it gave one, or was not asked."""
+    def unreachable_reason(self, name: str) -> Optional[str]:
+        """Return why the last query of a node failed, or None if it succeeded or was never made."""
         why = self._unreachable.get(name)
         return why.reason if why else None
 
@@ -122,13 +120,9 @@ class BeamMembers:
         self._connections.clear()
         await self._opener.close()
 
-    def _close_all_but(self, names: AbstractSet[str]) -> None:
-        for name in [name for name in self._connections if name not in names]:
-            self._connections.pop(name).close()
-
-    async def _view(self, node: Node, places: asyncio.Semaphore) -> Optional[View]:
+    async def _view(self, node: Node, slots: asyncio.Semaphore) -> Optional[View]:
         try:
-            return await self._ask(node, places)
+            return await self._read_view(node, slots)
         except UnreachableError as error:
             self._unreachable[node.name] = Unreachable(
                 error.reason, error.silent, error.answers_as, error.hopeless, error.phase
@@ -138,19 +132,24 @@ class BeamMembers:
                 lost.close()
             return None
 
-    async def _ask(self, node: Node, places: asyncio.Semaphore) -> View:
-        question = self._question
+    async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:
+        query = self._query
         if self.answers(node.name):
             connection = self._connections[node.name]
-            answers = await connection.call_all(question.calls, self._timeout)
+            answers = await connection.call_all(query.calls, self._timeout)
         else:
-            connection = self._connections[node.name] = await self._open(node, question.calls, places)
+            connection = self._connections[node.name] = await self._open(node, query.calls, slots)
             answers = await connection.first_answers(self._timeout)
-        return await question.view(connection, answers)
+        return await query.view(connection, answers)
 
-    async def _open(self, node: Node, calls: Sequence[RemoteCall], places: asyncio.Semaphore) -> NodeConnection:
-        await places.acquire()
-        release = _AtMostOnce(places.release)
+    async def _open(self, node: Node, calls: Sequence[RemoteCall], slots: asyncio.Semaphore) -> NodeConnection:
+        await slots.acquire()
+
+        def release() -> None:
+            if not timer.cancelled():
+                timer.cancel()
+                slots.release()
+
         timer = asyncio.get_running_loop().call_later(_SLOW_START, release)
         try:
             return await self._opener.open(node, calls)
@@ -158,17 +157,37 @@ class BeamMembers:
             error.phase = error.phase or HANDSHAKE
             raise
         finally:
-            timer.cancel()
             release()
 
 
-class _AtMostOnce:
-    """Calls the function the first time it is called, and does nothing after that."""
+class Removal(NamedTuple):
+    """The result of watching a removal.
 
-    def __init__(self, action: Callable[[], None]) -> None:
-        self._action: Optional[Callable[[], None]] = action
+    ``listed``: the pruned nodes that a remaining member still lists, or lists again. If no remaining member
+    ``answered``, these are all pruned nodes: a removal that was not observed counts as not done.
+    """
 
-    def __call__(self) -> None:
-        action, self._action = self._action, None
-        if action:
-            action()
+    listed: frozenset[str]
+    answered: bool
+
+    def problem(self, why: str) -> str:
+        return why if self.answered else "no remaining member answers, so it is unknown whether the node was removed"
+
+
+async def watch_removal(
+    members: BeamMembers, gone: frozenset[str], staying: Sequence[Node], stays_out: float = STAYS_OUT
+) -> Removal:
+    """Poll the remaining members until none lists a node of ``gone``, then for ``stays_out`` seconds more."""
+    names = frozenset(node.name for node in staying)
+    removal = Removal(gone, False)
+
+    async def all_are_out() -> bool:
+        nonlocal removal
+        views = await members.views(staying, names)
+        peers = frozenset().union(*(view.peers for view in views.values()))
+        answered = bool(views) or not staying
+        removal = Removal(gone & peers if answered else gone, answered)
+        return not removal.listed
+
+    await until_it_lasts(all_are_out, _OUT, stays_out)
+    return removal

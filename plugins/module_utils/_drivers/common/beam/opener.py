@@ -1,26 +1,51 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Opening connections to members, with the cluster's cookie and by the transport that the topology names."""
+"""Opens connections to members with the topology's cookie and transport, and names the phases in which that can
+fail."""
 
 from __future__ import annotations
 
 import contextlib
-from typing import Sequence
+from typing import Any, Mapping, Sequence
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Phase
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import cookie_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.transport import Transport
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls import tls_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.transport import (
+    PORT_FORWARD,
+    Transport,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import CookieRejected
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
+    COOKIE,
+    EPMD,
+    HANDSHAKE,
+    PORT,
+    CookieRejected,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import may_be_misread, spellings_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 
 _QUOTE_IT = (
     "driver_config.cookie looks like a number or a boolean, and the node has another cookie: quote it, since YAML "
     "rewrites such a value, for example by dropping zeros"
+)
+_REACHED = "erlang.rst#what-has-to-be-reachable"
+_FORWARD = Phase(PortForwardError.phase, "see why the API server forwards no port to its pod", _REACHED)
+_EPMD = Phase(EPMD, "start the node, and see that this host reaches its epmd", _REACHED)
+_LATER = (
+    Phase(PORT, "start the node, and see that this host reaches its distribution port", _REACHED),
+    Phase(
+        HANDSHAKE,
+        "see that the name is the node's own, and that both sides use TLS or neither does",
+        "erlang.rst#names",
+    ),
+    Phase(COOKIE, "give the topology and the node the same cookie", "erlang.rst#the-cookie"),
+    Phase("view", "see what the node itself logs", "erlang.rst#messages"),
 )
 
 
@@ -38,14 +63,15 @@ class Opener:
         self._transport = _transport_of(topology)
 
     async def look_up(self, nodes: Sequence[Node]) -> None:
-        """Ask each port mapper that several of these nodes share once. They are opened next."""
+        """Look up the ports of nodes that are about to be opened, with one query for each shared epmd."""
         if not self._config["port"]:
             await self._transport.look_up(nodes, self._config["epmd_port"])
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """
-        :param calls: the first ones, which are sent with the handshake.
-        :raises UnreachableError: it cannot be reached.
+        """Connect to a node, trying each spelling of the cookie.
+
+        :param calls: the first calls, which are sent with the handshake.
+        :raises UnreachableError: the node cannot be reached.
         """
         *others, last = self._cookies
         for cookie in others:
@@ -80,14 +106,21 @@ class Opener:
 
 
 def _transport_of(topology: Topology) -> Transport:
-    """
+    """Create the topology's transport.
+
     :raises MissingLibraryError: this Python lacks a library that the transport needs.
     """
-    if topology.driver_config["transport"] == "port_forward":
-        # Imported only where it is used: that takes a tenth of a second.
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.port_forward import (
+    if topology.driver_config["transport"] == PORT_FORWARD:
+        # Imported here because it loads the Kubernetes and WebSocket libraries.
+        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.pod_transport import (
             PortForwardTransport,
         )
 
         return PortForwardTransport(topology.source)
     return Transport()
+
+
+def phases_of(config: Mapping[str, Any]) -> Sequence[Phase]:
+    """Return the phases of reading a member with this driver config."""
+    forward = (_FORWARD,) if config["transport"] == PORT_FORWARD else ()
+    return (*forward, *(() if config["port"] else (_EPMD,)), *_LATER)

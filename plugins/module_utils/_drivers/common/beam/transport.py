@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connecti
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Node
 
+PORT_FORWARD = "port_forward"
 _LOOK_UP = 1.0
 """Time limit of the batched epmd look-up, after which each node is asked alone."""
 _MOST_ADDRESSES = 16

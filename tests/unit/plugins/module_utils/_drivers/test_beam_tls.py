@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls import tls_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.certificates import CertificateAuthority

@@ -11,8 +11,7 @@ from typing import Any, cast
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.join import Joiner
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.leave import Leaver
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import Joiner, Leaver
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import ConnectionLost
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom

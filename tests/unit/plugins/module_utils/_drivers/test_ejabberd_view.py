@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.calls import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import (
     forget_problem,
     join_problem,
     leave_problem,

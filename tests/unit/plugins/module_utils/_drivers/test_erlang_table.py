@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table import table_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import Question
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import table_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import StateQuery
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
@@ -44,7 +44,7 @@ def test_any_other_answer_is_none(answer) -> None:
 
 def test_a_mesh_alone_is_not_asked_for_tables() -> None:
     for mesh_only in (False, True):
-        asked = Question(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
+        asked = StateQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
         assert (b"rabbit" in asked) != mesh_only
         assert (b"mnesia" in asked) != mesh_only
 

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.answers import Listed, Status, connected_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table import (
-    Said,
-    World,
-    is_stranger,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import Listed, Status, connected_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import (
+    ClusterSnapshot,
+    MemberStatus,
+    is_foreign,
     main_list,
     names_of,
     other_names,
@@ -33,16 +33,16 @@ def listed(number: int, host: str | None = None, *, started: bool = True, learne
 THREE = (listed(1), listed(2), listed(3))
 
 
-def said(number: int, members: tuple[Listed, ...] = THREE, cluster: int = HERE, proven: bool = True) -> Said:
-    return Said(Status(number, cluster, 1 if proven else None, False), members, proven)
+def report(number: int, members: tuple[Listed, ...] = THREE, cluster: int = HERE, proven: bool = True) -> MemberStatus:
+    return MemberStatus(Status(number, cluster, 1 if proven else None, False), members, proven)
 
 
-def table(world: World) -> MemberTable:
-    main = main_list([*world.said.values(), *world.strangers.values()])
+def table(snapshot: ClusterSnapshot) -> MemberTable:
+    main = main_list([*snapshot.reports.values(), *snapshot.strangers.values()])
     assert main
-    assert all(is_stranger(one, main) for one in world.strangers.values())
-    assert not any(is_stranger(one, main) for one in world.said.values())
-    return table_of(world, main, world.said.keys() | world.silent.keys() | world.strangers.keys())
+    assert all(is_foreign(one, main) for one in snapshot.strangers.values())
+    assert not any(is_foreign(one, main) for one in snapshot.reports.values())
+    return table_of(snapshot, main, snapshot.reports.keys() | snapshot.silent.keys() | snapshot.strangers.keys())
 
 
 def names(found: MemberTable) -> Mapping[str, str]:
@@ -50,29 +50,29 @@ def names(found: MemberTable) -> Mapping[str, str]:
 
 
 def test_an_id_decides_whatever_the_names_and_addresses_say() -> None:
-    world = World({"a": said(2), "b": said(1), "c": said(3)})
-    assert names(table(world)) == {"1": "b", "2": "a", "3": "c"}
+    snapshot = ClusterSnapshot({"a": report(2), "b": report(1), "c": report(3)})
+    assert names(table(snapshot)) == {"1": "b", "2": "a", "3": "c"}
 
 
 def test_a_release_that_was_never_tried_is_told() -> None:
-    newer = said(1)._replace(status=Status(1, HERE, 1, False, "3.6.5"))
-    assert "etcd 3.6.5" in table(World({"a": newer, "b": said(2)})).note
-    assert not table(World({"a": said(1), "b": said(2)})).note
+    newer = report(1)._replace(status=Status(1, HERE, 1, False, "3.6.5"))
+    assert "etcd 3.6.5" in table(ClusterSnapshot({"a": newer, "b": report(2)})).note
+    assert not table(ClusterSnapshot({"a": report(1), "b": report(2)})).note
 
 
 def test_an_id_that_no_member_has_is_not_lost() -> None:
-    note = table(World({"a": said(1), "b": said(2)}, lost={"3", "2379"})).note
+    note = table(ClusterSnapshot({"a": report(1), "b": report(2)}, lost={"3", "2379"})).note
     assert note == "driver_config.lost: no member has the id 2379, so take it out"
 
 
 def test_a_member_that_answers_is_not_lost() -> None:
-    note = table(World({"a": said(1), "b": said(2)}, lost={"2", "3"})).note
+    note = table(ClusterSnapshot({"a": report(1), "b": report(2)}, lost={"2", "3"})).note
     assert note == "driver_config.lost: b answers, so take 2 out: else it goes once it is down"
 
 
 def test_a_silent_node_is_found_by_its_address() -> None:
-    world = World({"a": said(1), "b": said(2)}, silent={"c": {"10.0.0.3"}})
-    found = table(world)
+    snapshot = ClusterSnapshot({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}})
+    found = table(snapshot)
     assert names(found)["3"] == "c"
     assert found.missing == frozenset()
 
@@ -80,19 +80,23 @@ def test_a_silent_node_is_found_by_its_address() -> None:
 def test_a_silent_node_is_found_behind_a_host_name() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
     resolved = {"kv3.example.net": {"10.0.0.3"}}
-    found = table(World({"a": said(1, members), "b": said(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=resolved))
+    found = table(
+        ClusterSnapshot(
+            {"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=resolved
+        )
+    )
     assert names(found)["3"] == "c"
 
 
 def test_a_member_without_an_address_may_be_any_silent_node() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
-    world = World(
-        {"a": said(1, members), "b": said(2, members)},
+    snapshot = ClusterSnapshot(
+        {"a": report(1, members), "b": report(2, members)},
         silent={"c": {"10.0.0.9"}},
         addresses={f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2)},
     )
-    assert table(world).by_name["etcd-3"].may_be == "c"
-    resolved = world._replace(addresses={**world.addresses, "kv3.example.net": {"10.0.0.3"}})
+    assert table(snapshot).by_name["etcd-3"].may_be == "c"
+    resolved = snapshot._replace(addresses={**snapshot.addresses, "kv3.example.net": {"10.0.0.3"}})
     assert table(resolved).by_name["etcd-3"].may_be is None
     assert table(resolved).missing == {"c"}
 
@@ -100,52 +104,58 @@ def test_a_member_without_an_address_may_be_any_silent_node() -> None:
 def test_a_silent_node_whose_name_does_not_resolve_may_be_any_dead_member() -> None:
     """A headless service drops exactly the pods that are down."""
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
-    world = World({"a": said(1), "b": said(2)}, silent={"c": {"kv-2.kv.example.net"}}, addresses=known)
-    assert table(world).by_name["etcd-3"].may_be == "c"
+    snapshot = ClusterSnapshot({"a": report(1), "b": report(2)}, silent={"c": {"kv-2.kv.example.net"}}, addresses=known)
+    assert table(snapshot).by_name["etcd-3"].may_be == "c"
 
 
-def others(world: World, members: tuple[Listed, ...] = THREE) -> Mapping[str, str]:
-    found = other_names(world, members, names_of(world, members))
-    assert not table(world).missing & found.keys()
+def others(snapshot: ClusterSnapshot, members: tuple[Listed, ...] = THREE) -> Mapping[str, str]:
+    found = other_names(snapshot, members, names_of(snapshot, members))
+    assert not table(snapshot).missing & found.keys()
     return found
 
 
 def test_a_member_that_the_source_lists_twice_is_one() -> None:
-    assert others(World({"b": said(1), "a": said(1), "c": said(2), "d": said(3)})) == {"b": "a"}
-    silent = World({"a": said(1), "b": said(2)}, silent={"c": {"10.0.0.3"}, "d": {"10.0.0.3", "fd00::3"}})
+    assert others(ClusterSnapshot({"b": report(1), "a": report(1), "c": report(2), "d": report(3)})) == {"b": "a"}
+    silent = ClusterSnapshot({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}, "d": {"10.0.0.3", "fd00::3"}})
     assert others(silent) == {"d": "c"}
 
 
 def test_a_running_member_is_at_the_address_of_a_silent_node() -> None:
     members = (listed(1, "kv1.test"), listed(2))
     addresses = {"kv1.test": {"10.0.0.1", "fd00::1"}}
-    world = World({"a": said(1, members), "b": said(2, members)}, silent={"c": {"fd00::1"}}, addresses=addresses)
-    assert others(world, members) == {"c": "a"}
-    assert others(world._replace(lost={"1"}), members) == {"c": "a"}, "it answers"
-    assert others(world._replace(strangers={"c": said(9, (listed(9),), ELSEWHERE)}), members) == {}
+    snapshot = ClusterSnapshot(
+        {"a": report(1, members), "b": report(2, members)}, silent={"c": {"fd00::1"}}, addresses=addresses
+    )
+    assert others(snapshot, members) == {"c": "a"}
+    assert others(snapshot._replace(lost={"1"}), members) == {"c": "a"}, "it answers"
+    assert others(snapshot._replace(strangers={"c": report(9, (listed(9),), ELSEWHERE)}), members) == {}
 
 
 def test_a_url_for_clients_that_members_share_is_no_place_of_a_member() -> None:
     members = tuple(listed(number)._replace(clients=("http://kv.test:2379",)) for number in (1, 2))
     addresses = {"kv.test": {"10.0.0.1", "10.0.0.2", "10.0.0.3"}}
-    world = World({"a": said(1, members), "b": said(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=addresses)
-    assert others(world, members) == {}
-    assert table(world).missing == {"c"}
+    snapshot = ClusterSnapshot(
+        {"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=addresses
+    )
+    assert others(snapshot, members) == {}
+    assert table(snapshot).missing == {"c"}
 
 
 def test_two_members_at_the_address_of_one_silent_node_are_both_kept() -> None:
     members = (listed(1), listed(2), listed(3), listed(4, "10.0.0.3"))
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
-    world = World({"a": said(1, members), "b": said(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=known)
-    found = table(world)
+    snapshot = ClusterSnapshot(
+        {"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=known
+    )
+    found = table(snapshot)
     assert names(found)["3"] == "c"
     assert found.by_name["etcd-4"].may_be == "c"
 
 
 def test_who_is_cut_off_from_the_others_has_no_vote_that_counts() -> None:
     five = tuple(listed(number) for number in range(1, 6))
-    world = World({str(number): said(number, five, proven=number < 4) for number in range(1, 6)})
-    assert (table(world).tolerance, table(world).by_name["5"].state) == (0, SILENT)
+    snapshot = ClusterSnapshot({str(number): report(number, five, proven=number < 4) for number in range(1, 6)})
+    assert (table(snapshot).tolerance, table(snapshot).by_name["5"].state) == (0, SILENT)
 
 
 def test_members_are_encrypted_as_the_others_are() -> None:
@@ -163,8 +173,10 @@ def test_a_new_member_is_told_all_that_it_needs() -> None:
 
 
 def test_a_new_node_with_the_name_of_an_old_member_is_another_one() -> None:
-    world = World({"a": said(1), "b": said(2)}, silent={"etcd-3": {"10.0.0.9"}}, addresses={"10.0.0.3": {"10.0.0.3"}})
-    found = table(world)
+    snapshot = ClusterSnapshot(
+        {"a": report(1), "b": report(2)}, silent={"etcd-3": {"10.0.0.9"}}, addresses={"10.0.0.3": {"10.0.0.3"}}
+    )
+    found = table(snapshot)
     assert names(found)["3"] == "etcd-3 (3)"
     assert "etcd-3" in found.by_name["etcd-3 (3)"].names
     assert found.missing == {"etcd-3"}
@@ -172,34 +184,36 @@ def test_a_new_node_with_the_name_of_an_old_member_is_another_one() -> None:
 
 def test_who_is_dead_is_said_by_most_voters() -> None:
     five = tuple(listed(number) for number in range(1, 6))
-    world = World({str(number): said(number, five) for number in range(1, 4)})
+    snapshot = ClusterSnapshot({str(number): report(number, five) for number in range(1, 4)})
     lost, kept = {1, 2, 3}, {1, 2, 3, 5}
     for connected, state in (([lost, lost, lost], DEAD), ([lost, lost, kept], SILENT), ([lost], SILENT)):
-        found = table(world._replace(connected=dict(enumerate(connected, start=1))))
+        found = table(snapshot._replace(connected=dict(enumerate(connected, start=1))))
         assert found.by_name["etcd-5"].state == state
 
 
 def test_the_larger_cluster_counts_even_while_it_elects_a_leader() -> None:
-    alone = said(3, (listed(3),), ELSEWHERE)
-    world = World({"a": said(1, proven=False), "b": said(2, proven=False)}, {}, {"c": alone}, {"c": {"10.0.0.3"}})
-    found = table(world)
+    alone = report(3, (listed(3),), ELSEWHERE)
+    snapshot = ClusterSnapshot(
+        {"a": report(1, proven=False), "b": report(2, proven=False)}, {}, {"c": alone}, {"c": {"10.0.0.3"}}
+    )
+    found = table(snapshot)
     assert names(found)["3"] == "c"
     assert found.strangers.keys() == {"c"}
     assert "no request passes through etcd's log: 2 of 3 voters answer" in found.doubt
-    assert main_list([said(1, (listed(1),)), alone]) is None
+    assert main_list([report(1, (listed(1),)), alone]) is None
 
 
 def test_a_removed_member_that_still_runs_belongs_nowhere() -> None:
     two = THREE[:2]
-    world = World({"a": said(1, two), "b": said(2, two)}, {}, {"c": said(3, THREE, proven=False)})
-    found = table(world)
+    snapshot = ClusterSnapshot({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
+    found = table(snapshot)
     assert found.strangers["c"].startswith("it was removed from this cluster and still runs: ")
     assert (len(found.entries), found.doubt) == (2, "")
 
 
 def test_members_that_list_others_are_a_doubt() -> None:
-    world = World({"a": said(1), "b": said(2, THREE[:2])})
-    assert table(world).doubt == "b and a list different members"
+    snapshot = ClusterSnapshot({"a": report(1), "b": report(2, THREE[:2])})
+    assert table(snapshot).doubt == "b and a list different members"
 
 
 def test_the_connections_of_a_member_are_in_its_metrics() -> None:

@@ -4,10 +4,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.names import (
-    called_otherwise,
-    other_name,
-    speak_of_others,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import (
+    find_renamed,
+    lists_only_foreign_names,
+    renamed_problem,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import ListedNames
 
@@ -28,7 +28,7 @@ def listings(**names: str) -> dict[str, ListedNames]:
     ],
 )
 def test_nobody_lists_anyone_that_discovery_lists(found: dict[str, ListedNames], expected: bool) -> None:
-    assert speak_of_others(found, AB) is expected
+    assert lists_only_foreign_names(found, AB) is expected
 
 
 @pytest.mark.parametrize(
@@ -45,14 +45,14 @@ def test_nobody_lists_anyone_that_discovery_lists(found: dict[str, ListedNames],
 def test_who_does_not_list_itself_although_others_do(
     found: dict[str, ListedNames], expected: dict[str, set[str]]
 ) -> None:
-    assert called_otherwise(found, AB) == expected
+    assert find_renamed(found, AB) == expected
 
 
 def test_whom_it_reports_unreachable_it_is_not() -> None:
     found = {**listings(a="abxy"), "b": ListedNames(frozenset("axy"), down=frozenset("y"))}
-    assert called_otherwise(found, AB) == {"b": {"x"}}
+    assert find_renamed(found, AB) == {"b": {"x"}}
 
 
 @pytest.mark.parametrize(("candidates", "own"), [("x", "x"), ("xy", None), ("", None)])
 def test_the_other_name_is_told_where_it_can_only_be_one(candidates: str, own: str | None) -> None:
-    assert other_name(frozenset(candidates)).answers_as == own
+    assert renamed_problem(frozenset(candidates)).answers_as == own

@@ -11,22 +11,22 @@ from typing import Any, cast
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.answers import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
+    at_risk_in,
+    replica_status_in,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.leaving import forget_problem
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replicas import remove_replicas_problem
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     KHEPRI,
     RabbitView,
-    Shared,
+    ReplicaStatus,
     view_in,
     with_own,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.copies import take_off_problem
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.leaving import forget_problem
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import (
-    only_in,
-    shared_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table import (
-    Missing,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table_builder import (
+    Departing,
     Views,
     emptied,
     main_of,
@@ -62,7 +62,7 @@ def planned(
     main = main_of(views)
     assert main
     views = with_losses(views, main, {})
-    table = table_of(views, views[main.observer], frozenset(desired), {}, Shared(lacking))
+    table = table_of(views, views[main.observer], frozenset(desired), {}, ReplicaStatus(lacking))
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
     todo = plan(discovery, Observation(views, member_table=table), Policy(scope=("*",)), HoldsData(reversible=False))
@@ -138,7 +138,7 @@ def test_a_member_that_was_emptied_is_none() -> None:
     assert emptied(views, main) == {C}
     views = without_links(views, frozenset({C}))
     assert planned(views, A, B, C) == {C: "connect"}
-    lost = table_of(views, views[A], frozenset({A, B, C}), {C: Missing("it answers", ("queue://orders",))})
+    lost = table_of(views, views[A], frozenset({A, B, C}), {C: Departing("it answers", ("queue://orders",))})
     assert (lost.by_name[C].state, lost.by_name[C].only) == ("silent", ("queue://orders",))
 
 
@@ -146,7 +146,7 @@ def test_alarms_and_other_releases_are_told() -> None:
     views = clustered(A, B)
     assert not table_of(views, views[A], frozenset({A, B}), {}).note
     views[B] = replace(views[B], version="4.0.6", alarms=frozenset({"disk"}))
-    note = table_of(views, views[A], frozenset({A, B}), {}, Shared(frozenset(), 2, ("shop/orders",))).note
+    note = table_of(views, views[A], frozenset({A, B}), {}, ReplicaStatus(frozenset(), 2, ("shop/orders",))).note
     assert note == (
         "RabbitMQ takes no messages, since a member has too little disk; shop/orders and 1 more cannot work: most "
         "copies are not running; the members have different releases: 4.0.5, 4.0.6"
@@ -165,11 +165,11 @@ def test_answers_are_read_or_refused() -> None:
         with pytest.raises(UnreachableError):
             with_own(view, answer)
     with pytest.raises(UnreachableError):
-        only_in([(b"queue", b"/")])
-    assert shared_in(([Atom(A)], 2, [(b"/", b"orders")])) == Shared(frozenset({A}), 2, ("//orders",))
+        at_risk_in([(b"queue", b"/")])
+    assert replica_status_in(([Atom(A)], 2, [(b"/", b"orders")])) == ReplicaStatus(frozenset({A}), 2, ("//orders",))
     for answer in (None, ([], 0), ([], b"0", []), ([], 1, [b"orders"]), (["x"], 0, [])):
         with pytest.raises(UnreachableError):
-            shared_in(answer)
+            replica_status_in(answer)
 
 
 def test_who_is_no_member_any_more_was_forgotten() -> None:
@@ -184,8 +184,8 @@ def test_who_is_no_member_any_more_was_forgotten() -> None:
 
 
 def test_a_node_waits_until_the_copies_that_it_lost_are_taken_off() -> None:
-    assert take_off_problem("ok") is None
-    assert take_off_problem(("copies_left", 2)) == "2 quorum queues do not give up the copy that it lost now"
-    assert "has no leader now" in str(take_off_problem("no_leader"))
-    assert take_off_problem("not_alone") == "nothing was done: by now it lists other members"
-    assert take_off_problem("aborted") == "nothing was done: another run is changing this cluster"
+    assert remove_replicas_problem("ok") is None
+    assert remove_replicas_problem(("copies_left", 2)) == "2 quorum queues do not give up the copy that it lost now"
+    assert "has no leader now" in str(remove_replicas_problem("no_leader"))
+    assert remove_replicas_problem("not_alone") == "nothing was done: by now it lists other members"
+    assert remove_replicas_problem("aborted") == "nothing was done: another run is changing this cluster"

@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import is_for, names_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import is_for, names_of
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -11,9 +11,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Phase
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.phases import phases_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.undesired import NOT_ASKED
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, Phase
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import phases_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.driver import ExecDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import Entry, MemberTable

@@ -1,7 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pruning by command, for systems where one call is enough and for those where each member needs its own."""
+"""Connects and prunes by command, and verifies each change in the members' views.
+
+A command that succeeds may have linked nothing, or linked the node under another name. Some systems need one disconnect
+command for each member, others spread a removal by themselves.
+"""
 
 from __future__ import annotations
 
@@ -9,29 +13,67 @@ from typing import Collection, Mapping, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report, report_problems
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import finished
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until, until_it_lasts
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until, until_it_lasts
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.commands import Template
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import POLL, ExecMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.templates import Template
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 
+_LISTED = 5.0
+"""Seconds within which an observer has to list the node that it connected."""
 _SPREAD = 3.0
 """Seconds for a removal to spread by itself before the command runs for the other observers as well."""
 _OUT = 5.0
-"""Seconds until no observer may list the node any more."""
+"""Seconds within which all observers have to drop a pruned node."""
 _STAYS_OUT = 1.0
 """Seconds for which the views are then watched, in case the node comes back."""
-
 _MAY_BE_DESIRED = "a desired node answers by another name than discovery gives it, and this may be that name"
-
 _ALIVE = "nothing was done: it is alive by now"
-
 _SILENT = "nothing was done: {} no longer returns its list"
 
 
+class ExecConnector:
+    def __init__(self, members: ExecMembers, connect: Template) -> None:
+        self._members = members
+        self._connect = connect
+
+    async def connect(self, actions: Sequence[Action], report: Report) -> None:
+        """Connect the nodes that respond, then the others, and verify the links in the observers' views.
+
+        The order matters because a Serf agent joins one node at a time, so a join that hangs delays all later joins.
+        """
+        near = [action for action in actions if self._members.answers(action.node)]
+        far = [action for action in actions if not self._members.answers(action.node)]
+        problems: dict[Action, Optional[str]] = {}
+
+        async def run_commands() -> None:
+            for some in (near, far):
+                await self._members.run_each(self._connect, some, problems)
+
+        async def verify() -> None:
+            worked = [action for action, problem in problems.items() if problem is None]
+            unlinked, views = await _await_effect(self._members, worked, _LISTED)
+            report_problems({**problems, **{action: _connect_problem(action, views) for action in unlinked}}, report)
+
+        await finished(run_commands, verify)
+
+
+def _connect_problem(action: Action, views: Mapping[str, View]) -> str:
+    observer = str(action.observer)
+    if observer not in views:
+        return f"{observer} no longer returns its list, so the connect could not be verified"
+    if action.node in views[observer].down:
+        return f"the command succeeded, and {observer} still reports {action.node} unreachable"
+    return (
+        f"the command succeeded, and {action.node} is not listed by {observer}: does the cluster use another name for "
+        "it?"
+    )
+
+
 class ExecPruner:
-    """
+    """Prunes with the ``disconnect`` command.
+
     :param spreads: a removal on one member spreads to the others.
     :param only_dead: a live node must not be pruned.
     """
@@ -43,8 +85,10 @@ class ExecPruner:
         self._only_dead = only_dead
 
     async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: Report) -> None:
-        """Run the command for one observer of each node, then for the observers that still list it, and then watch all
-        of them. The views of the members that stay decide whether it worked, whatever the commands report."""
+        """Run the command for one observer of each node, then for the observers that still list the node.
+
+        The views of the remaining members decide whether a prune worked, whatever the commands report.
+        """
         kept = [action for action in actions if self._members.may_be_desired(action.node)]
         refused: dict[Action, Optional[str]] = dict.fromkeys(kept, _MAY_BE_DESIRED)
         if self._only_dead:
@@ -77,7 +121,7 @@ class ExecPruner:
             await self._members.run_each(self._disconnect, first, problems)
             others = [action for action in actions if action not in first]
             succeeded = not any(problems.values())
-            remaining = await self._still_listing(others, _SPREAD * (self._spreads and succeeded))
+            remaining, _views = await _await_effect(self._members, others, _SPREAD * (self._spreads and succeeded))
             await self._members.run_each(self._disconnect, remaining, problems)
             begun = actions
 
@@ -87,31 +131,16 @@ class ExecPruner:
             gone = frozenset(action.node for action in begun)
             observers = {str(action.observer) for action in begun}.union(node.name for node in desired)
             views = await self._watch(gone, observers - gone or observers)
-            found = {action: _problem(action, problems.get(action), views, gone) for action in begun}
+            found = {action: _prune_problem(action, problems.get(action), views, gone) for action in begun}
             report_problems(found, report)
 
         await finished(run_commands, verify)
 
-    async def _still_listing(self, actions: Sequence[Action], seconds: float) -> Sequence[Action]:
-        """The actions whose observers still list the node after so many seconds, or don't answer."""
-        left = actions
-
-        async def nobody_lists_it() -> bool:
-            nonlocal left
-            views = await self._members.views({str(action.observer) for action in left})
-            left = [
-                action
-                for action in left
-                if action.observer not in views or _lists(views, str(action.observer), action.node)
-            ]
-            return not left
-
-        await until(nobody_lists_it, seconds, POLL)
-        return left
-
     async def _watch(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
-        """The last views: those of the end of a short time in which no observer listed a node of ``gone``, or those in
-        which one is still listed, or listed again."""
+        """Poll the observers until none has listed a node of ``gone`` for a short time, and return the last views.
+
+        Polling also ends if a node is still listed after the timeout, or is listed again.
+        """
         views: Mapping[str, View] = {}
 
         async def all_are_out() -> bool:
@@ -123,13 +152,37 @@ class ExecPruner:
         return views
 
 
-def _lists(views: Mapping[str, View], observer: str, node: str) -> bool:
-    return observer in views and node in views[observer].peers
+async def _await_effect(
+    members: ExecMembers, actions: Sequence[Action], seconds: float
+) -> tuple[Sequence[Action], Mapping[str, View]]:
+    """Poll the observers until their views show the actions, or the time is up.
+
+    :returns: the actions that no view has shown, and the last views.
+    """
+    left = actions
+    views: Mapping[str, View] = {}
+
+    async def all_are_shown() -> bool:
+        nonlocal left, views
+        views = await members.views({str(action.observer) for action in left})
+        left = [action for action in left if not _shows(views.get(str(action.observer)), action)]
+        return not left
+
+    await until(all_are_shown, seconds, POLL)
+    return left, views
 
 
-def _problem(action: Action, problem: Optional[str], views: Mapping[str, View], gone: frozenset[str]) -> Optional[str]:
-    """Why the prune did not work, or None. An observer that is pruned itself need not answer if another one does."""
-    listing = [observer for observer in sorted(views) if _lists(views, observer, action.node)]
+def _shows(view: Optional[View], action: Action) -> bool:
+    if view is None:
+        return False
+    return action.node not in view.peers if action.kind == PRUNE else action.node in view.linked
+
+
+def _prune_problem(
+    action: Action, problem: Optional[str], views: Mapping[str, View], gone: frozenset[str]
+) -> Optional[str]:
+    """Return why a prune failed, or None. An observer that is itself pruned need not respond if another does."""
+    listing = [observer for observer in sorted(views) if action.node in views[observer].peers]
     if listing:
         return (
             problem or f"{listing[0]} still lists it, or lists it again: the command does not remove it, or it is alive"

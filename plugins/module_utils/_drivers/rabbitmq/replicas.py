@@ -1,33 +1,36 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The calls by which a member that lost its disk is given its copies again, and what their answers say (pure).
+"""Builds the calls that restore the replicas of a member that lost its disk, and parses their replies. No I/O.
 
-A copy that comes back empty would still vote, and with another one like it make a leader that has no messages. So the
-others take the member's copies of quorum queues off before it joins, and put new ones there once it has. RabbitMQ
-itself fills the copies of streams again. Who is in charge of these (their coordinator) votes in the same way, and adds
-new members by itself, if it is not asked to within half a minute.
+A replica that comes back empty would still vote, and two such replicas could elect a leader without messages. So the
+member's quorum queue replicas are removed before it joins, and new ones are added afterwards. RabbitMQ refills stream
+replicas by itself. The stream coordinator votes in the same way, and adds new members by itself unless it is told to
+within half a minute.
 """
 
 from __future__ import annotations
 
 from typing import Any, Iterable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.script import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.one_change import (
-    ALONE,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
+    PENDING_REPLICAS,
+    boolean,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import (
     CALLS,
+    UNDER_LOCK,
     UNTIL,
     atoms,
     refused,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import WITH_OWED, truth
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 
 _CHANGES = f"""
     {UNTIL}
-    {WITH_OWED}
+    {PENDING_REPLICAS}
     Owe = fun
         ([]) -> rabbit_runtime_parameters:clear_global(selfheal_cluster_copies, <<"selfheal.cluster">>);
         (All) -> rabbit_runtime_parameters:set_global(selfheal_cluster_copies, All, <<"selfheal.cluster">>)
@@ -39,7 +42,7 @@ _CHANGES = f"""
 # Khepri would write the cluster's data to the node with the first change, while RabbitMQ runs there without it. So what
 # may be refused is asked before, and a node to which it has done so by now is a member and stays one.
 # Where just half of the copies are left, none can be taken off without a leader, and the one that comes back elects it.
-_TAKE_OFF = f"""
+_REMOVE_REPLICAS = f"""
     {CALLS}
     {_CHANGES}
     Members = case Newer of true -> list_members; false -> all end,
@@ -82,9 +85,9 @@ _TAKE_OFF = f"""
             _ -> not_alone
         end
     end,
-    {ALONE}
+    {UNDER_LOCK}
 """
-_GIVE = f"""
+_ADD_REPLICAS = f"""
     {_CHANGES}
     Whose = atom_to_binary(Node, utf8),
     IsOnIt = fun(Queue) -> lists:member(Node, Copies(Queue)) end,
@@ -125,9 +128,9 @@ _GIVE = f"""
         end),
         ok
     end,
-    {ALONE}
+    {UNDER_LOCK}
 """
-_WRITE_OFF = f"""
+_CLEAR_PENDING = f"""
     {_CHANGES}
     Change = fun() ->
         All = Owed(),
@@ -135,23 +138,23 @@ _WRITE_OFF = f"""
         Others =:= All orelse Owe(Others),
         ok
     end,
-    {ALONE}
+    {UNDER_LOCK}
 """
 
 
-def take_off_call(node: str, members: Iterable[str], store: str) -> RemoteCall:
-    """The call on a member that takes the copies off a node that lost its disk, and notes which it had.
+def remove_replicas_call(node: str, members: Iterable[str], store: str) -> RemoteCall:
+    """Build the call in which a member removes the replicas of a node that lost its disk, and records them as pending.
 
-    With Khepri the node is no member any more then.
+    With Khepri, this also ends the node's membership.
 
     :param members: see :func:`join_call`.
     :param store: where the cluster keeps its members.
     """
-    return script(_TAKE_OFF, {"Node": Atom(node), "Locked": atoms(members), "Store": Atom(store)})
+    return script(_REMOVE_REPLICAS, {"Node": Atom(node), "Locked": atoms(members), "Store": Atom(store)})
 
 
-def take_off_problem(answer: Any) -> Optional[str]:
-    """Why the node is not to join yet, or None."""
+def remove_replicas_problem(answer: Any) -> Optional[str]:
+    """Return why the node must not join yet, or None."""
     if answer == "ok":
         return None
     if isinstance(answer, tuple) and answer[:1] == ("copies_left",):
@@ -163,18 +166,18 @@ def take_off_problem(answer: Any) -> Optional[str]:
     return refused(answer)
 
 
-def give_call(node: str, members: Iterable[str], grow: bool) -> RemoteCall:
-    """The call on a member that puts copies on the node.
+def add_replicas_call(node: str, members: Iterable[str], grow: bool) -> RemoteCall:
+    """Build the call in which a member adds replicas on the node.
 
     :param members: see :func:`join_call`.
-    :param grow: whether it is given one of each quorum queue and stream, and not only those that it had.
+    :param grow: add a replica of every quorum queue and stream, not only of those that the node had.
     """
-    return script(_GIVE, {"Node": Atom(node), "Grow": truth(grow), "Locked": atoms(members)})
+    return script(_ADD_REPLICAS, {"Node": Atom(node), "Grow": boolean(grow), "Locked": atoms(members)})
 
 
-def write_off_call(node: str, members: Iterable[str]) -> RemoteCall:
-    """The call on a member after which a node that was forgotten is to get no copies any more.
+def clear_pending_replicas_call(node: str, members: Iterable[str]) -> RemoteCall:
+    """Build the call in which a member discards the pending replicas of a forgotten node.
 
     :param members: see :func:`join_call`.
     """
-    return script(_WRITE_OFF, {"Node": Atom(node), "Locked": atoms(members)})
+    return script(_CLEAR_PENDING, {"Node": Atom(node), "Locked": atoms(members)})

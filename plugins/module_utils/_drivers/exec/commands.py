@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Commands as users write them: lists of words with placeholders, never a command line for a shell."""
+"""Parses and fills the user's commands: lists of words with placeholders, never a command line for a shell."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Template:
         return f"{self.option} ({os.path.basename(self.program)})"
 
     def fill(self, values: Mapping[str, Optional[str]]) -> list[str]:
-        """The words with each placeholder replaced by its value.
+        """Return the words with each placeholder replaced by its value.
 
         :param values: one for each placeholder; None where it is unknown.
         :raises UnreachableError: a value is unknown, or must not be put into a command.
@@ -60,7 +60,8 @@ class Template:
 
 
 def template_of(option: str, value: Optional[Sequence[Any]], placeholders: Sequence[str]) -> Template:
-    """
+    """Parse a command.
+
     :param placeholders: the names that the command may use.
     :raises OptionError: it is not a list of words with these placeholders, or its program is not installed.
     """

@@ -1,25 +1,35 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From ``driver_config.tls`` and its files to a TLS context. The content of a key file is never shown."""
+"""The option ``driver_config.tls``, and the TLS context built from it. Messages never show the content of a key."""
 
 from __future__ import annotations
 
 import ssl
 from typing import Any, Mapping, NoReturn, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_options import TLS_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls import Tls
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, Spec
+
+TLS_SPEC: Spec = {
+    "ca_cert": {"type": "path"},
+    "check_hostname": {"type": "bool", "default": True},
+    "client_cert": {"type": "path"},
+    "client_key": {"type": "path"},
+    "validate_certs": {"type": "bool", "default": True},
+}
+TLS = Option("dict", options=TLS_SPEC)
+
 
 _MAX_BYTES = 4 * 1024 * 1024
 _PRIVATE_KEY = "PRIVATE KEY-----"
 
 
 def tls_of(driver_config: Mapping[str, Any]) -> Optional[Tls]:
-    """
-    :returns: None where the option is not set.
-    :raises OptionError: a file is missing, unreadable or unusable, or does not fit another one.
+    """Build the TLS settings of a driver, or return None if ``tls`` is unset.
+
+    :raises OptionError: a file is missing, unreadable or invalid, or the key does not match the certificate.
     """
     given = driver_config["tls"]
     if given is None:
@@ -56,7 +66,7 @@ class _Files:
         return OptionError(f"driver_config.tls.{key}", problem)
 
     def certificates(self, key: str) -> str:
-        """The text of a file that contains at least one certificate."""
+        """Return the text of a file that contains at least one certificate."""
         text = self._text(key)
         try:
             ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What all calls have in common that change who is a member (pure)."""
+"""The Erlang fragments and reply parsers that all membership changes share. No I/O."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ CALLS = """
         false -> {rabbit_mnesia, forget_cluster_node}
     end,
 """
-"""Which functions a release has."""
-SHUT_OUT = """
+"""Selects the functions that this release has."""
+DISCONNECT_CLIENTS = """
     Ask = fun(Where, In, What, With) -> rpc:call(Where, In, What, With, Wait) end,
     Listeners = fun(Where) -> case Ask(Where, ranch, info, []) of #{} = Known -> maps:keys(Known); _ -> [] end end,
     ListOf = fun(Where, In, What, With) -> case Ask(Where, In, What, With) of [_ | _] = Some -> Some; _ -> [] end end,
@@ -49,12 +49,15 @@ SHUT_OUT = """
         [Ask(Where, rabbit, start_apps, [Apps]) || [_ | _] = Apps <- [get(stopped)]]
     end,
 """
-"""Leave a node without clients, who would lose what they are promised while it gives up its data. RabbitMQ's own drain
-breaks off on 3.10.8 where one is just connecting, and the others stay; 4.3.6 disconnects them all. Shovels and links of
-a federation are clients within the node, which no drain disconnects and which come back by themselves."""
-ALONE = "global:trans({selfheal_cluster_change, self()}, Change, lists:usort([node() | Locked]), 0)"
-"""Make ``Change`` unless another one is made on this node or on one of ``Locked``: a script goes on after the run that
-sent it was killed."""
+"""Disconnects all clients of a node, which would otherwise lose confirmed messages when the node gives up its data.
+
+On 3.10.8 RabbitMQ's own drain aborts if a client is just connecting, and leaves the other clients connected; 4.3.6
+disconnects all. Shovels and federation links are clients inside the node. No drain disconnects them, and they reconnect
+by themselves.
+"""
+UNDER_LOCK = "global:trans({selfheal_cluster_change, self()}, Change, lists:usort([node() | Locked]), 0)"
+"""Runs ``Change`` unless another change is running on this node or a node of ``Locked``. A script keeps running
+after the run that sent it is killed."""
 
 
 UNTIL = """
@@ -65,7 +68,7 @@ UNTIL = """
         end)()
     end,
 """
-"""Give something ten seconds: the others to get what a stream has, and queues and streams to give up a copy."""
+"""Waits up to ten seconds, for replicas of a stream to catch up or for queues and streams to drop a replica."""
 
 
 def refused(answer: Any) -> str:
@@ -73,20 +76,20 @@ def refused(answer: Any) -> str:
         return "nothing was done: another run is changing this cluster"
     if isinstance(answer, tuple) and answer[:1] == ("clients",):
         return f"nothing was done: {answer[1]} of its clients could not be disconnected"
-    return f"RabbitMQ refuses it: {words_in(answer)}"
+    return f"RabbitMQ refuses it: {atoms_in(answer)}"
 
 
-def is_open(answer: Any) -> bool:
-    """Whether the change may still be carried out, although there is an answer."""
-    return "timeout" in words_in(answer)
+def is_undecided(answer: Any) -> bool:
+    """Return True if the change may still happen although the call has returned."""
+    return "timeout" in atoms_in(answer)
 
 
 def atoms(names: Iterable[str]) -> list[Atom]:
     return [Atom(name) for name in sorted(names)]
 
 
-def words_in(answer: Any) -> str:
-    """The atoms of an answer; everything else can be data."""
+def atoms_in(answer: Any) -> str:
+    """Return the atoms of an answer for a message. Anything else could be user data."""
     found: list[str] = []
     rest: list[Any] = [answer]
     while rest and len(found) < 6:

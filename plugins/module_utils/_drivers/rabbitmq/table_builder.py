@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The member table of RabbitMQ, made of what its nodes say (pure).
+"""Builds the member table of RabbitMQ from the views of its nodes. No I/O.
 
-Each node has a list of its own. The largest one counts, and while the lists differ nothing is changed.
+Each node has its own member list. The longest list counts, and nothing is changed while the lists differ.
 """
 
 from __future__ import annotations
@@ -11,10 +11,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Collection, Iterable, Mapping, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.answers import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     NO_QUEUES,
     RabbitView,
-    Shared,
+    ReplicaStatus,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
@@ -29,16 +29,18 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 Views = Mapping[str, RabbitView]
 
 
-class Missing(NamedTuple):
-    """A member that is not desired, or has lost what it had. ``alive``: why it is not known to be gone, empty if it is.
-    ``only``: what nobody else has."""
+class Departing(NamedTuple):
+    """A member that is undesired or has lost its data.
+
+    ``alive``: why it may still be alive, empty if it is known to be down. ``only``: what would be lost with it.
+    """
 
     alive: str
     only: tuple[str, ...] = ()
 
 
 def main_of(views: Views) -> Optional[RabbitView]:
-    """A node of the largest cluster. Of nodes that are alone, the first that others could not take in."""
+    """Return a node of the largest cluster. Among lone nodes, prefer one whose data keeps it from joining another."""
     return min(
         views.values(),
         key=lambda view: (-len(view.peers), not view.data, not view.declared, view.observer),
@@ -47,17 +49,17 @@ def main_of(views: Views) -> Optional[RabbitView]:
 
 
 def emptied(views: Views, main: RabbitView) -> frozenset[str]:
-    """The members that have lost what they had: they are on the list and have none themselves."""
+    """Return the members that lost their data: the cluster lists them, and they list no peers."""
     return frozenset(name for name in main.peers if name in views and not views[name].peers)
 
 
 def without_links(views: Views, names: frozenset[str]) -> Views:
-    """The same, where nobody is linked to these members, as they are none any more."""
+    """Return the views with these members marked as down, since they no longer take part in the cluster."""
     return {name: replace(view, down=view.down | (view.peers & names)) for name, view in views.items()}
 
 
 def with_losses(views: Views, main: RabbitView, declared: Mapping[str, int]) -> Views:
-    """The same, where each node that is alone ``holds`` what it would lose if it joined.
+    """Return the views with ``holds`` set to what each lone node would lose by joining.
 
     :param declared: the definitions in the cluster of ``main``.
     """
@@ -68,7 +70,7 @@ def with_losses(views: Views, main: RabbitView, declared: Mapping[str, int]) -> 
 
 
 def _not_in(declared: Mapping[str, int], own: Mapping[str, int]) -> frozenset[str]:
-    """What of a node's own definitions is not declared elsewhere, or is something else there."""
+    """Return the node's own definitions that the cluster lacks or defines differently."""
     return frozenset(
         f"{what} (another one than the cluster has)" if what in declared else what
         for what, value in own.items()
@@ -80,13 +82,13 @@ def table_of(
     views: Views,
     main: RabbitView,
     desired: frozenset[str],
-    missing: Mapping[str, Missing],
-    shared: Shared = NO_QUEUES,
+    missing: Mapping[str, Departing],
+    replicas: ReplicaStatus = NO_QUEUES,
 ) -> MemberTable:
-    """
+    """Build the member table.
+
     :param main: see :func:`main_of`.
-    :param missing: the members that are not desired, or have lost what they had.
-    :param shared: the ``lacking`` are to be given copies of queues.
+    :param missing: the members that are undesired or have lost their data.
     """
     names = sorted({main.observer, *main.peers})
     inside = {name: views[name] for name in names if name in views and _is_inside(views[name], main)}
@@ -96,7 +98,7 @@ def table_of(
         for name, view in views.items()
         if name not in names and view.series != main.series
     }
-    parted = _parted(inside.values())
+    parted = _partition(inside.values())
     return MemberTable(
         RABBITMQ,
         entries,
@@ -105,17 +107,17 @@ def table_of(
         strangers=strangers,
         leads=False,
         parted=bool(parted),
-        lacking=shared.lacking.intersection(inside),  # who joins anew gets its copies then
-        note=_note(inside.values(), shared),
+        lacking=replicas.lacking.intersection(inside),  # a node that rejoins gets its replicas then
+        note=_note(inside.values(), replicas),
     )
 
 
 def _is_inside(view: RabbitView, main: RabbitView) -> bool:
-    """A node that was emptied is still on the others' lists, and has none."""
+    """Return False for a node that lost its data: the other members still list it, but it lists none."""
     return view is main or main.observer in view.peers
 
 
-def _entry(name: str, inside: Views, missing: Optional[Missing]) -> Entry:
+def _entry(name: str, inside: Views, missing: Optional[Departing]) -> Entry:
     names = (name, name.partition("@")[2])
     if name in inside:
         return Entry(name, name, RUNS, names, only=missing.only if missing else ())
@@ -125,13 +127,13 @@ def _entry(name: str, inside: Views, missing: Optional[Missing]) -> Entry:
     return Entry(name, name, state, names, why=missing.alive, only=missing.only)
 
 
-def _note(views: Collection[RabbitView], shared: Shared) -> str:
-    """What keeps the members from working as one, although all of them are there."""
+def _note(views: Collection[RabbitView], replicas: ReplicaStatus) -> str:
+    """Describe what impairs the cluster even when all members are present."""
     alarms = sorted(frozenset().union(*(view.alarms for view in views)))
-    more = f" and {shared.stuck - len(shared.named)} more" if shared.stuck > len(shared.named) else ""
+    more = f" and {replicas.stuck - len(replicas.named)} more" if replicas.stuck > len(replicas.named) else ""
     versions = sorted({view.version for view in views})
     notes = [f"RabbitMQ takes no messages, since a member has too little {' and '.join(alarms)}"] if alarms else []
-    notes += [f"{', '.join(shared.named)}{more} cannot work: most copies are not running"] if shared.stuck else []
+    notes += [f"{', '.join(replicas.named)}{more} cannot work: most copies are not running"] if replicas.stuck else []
     notes += [f"the members have different releases: {', '.join(versions)}"] if len(versions) > 1 else []
     drained = sorted(view.observer for view in views if view.drained)
     notes += (
@@ -140,7 +142,7 @@ def _note(views: Collection[RabbitView], shared: Shared) -> str:
     return "; ".join(notes)
 
 
-def _parted(views: Iterable[RabbitView]) -> str:
+def _partition(views: Iterable[RabbitView]) -> str:
     for view in views:
         if view.table and view.table.partitions:
             return f"{view.observer} reports that it is parted from {', '.join(sorted(view.table.partitions))}"
@@ -148,7 +150,7 @@ def _parted(views: Iterable[RabbitView]) -> str:
 
 
 def _doubt(main: RabbitView, inside: Views, members: int) -> str:
-    """See :class:`MemberTable`."""
+    """Return the ``doubt`` of :class:`MemberTable`."""
     if len(inside) < quorum_of(members):
         return f"{len(inside)} of {members} members run, and most have to"
     everyone = main.peers | {main.observer}

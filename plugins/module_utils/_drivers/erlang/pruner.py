@@ -13,14 +13,19 @@ from __future__ import annotations
 
 import asyncio
 from functools import partial
-from typing import Mapping, Optional, Sequence
+from typing import Iterable, Mapping, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Problems, Report, report_problems
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.watch import STAYS_OUT, watch
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.until import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fence import has_to_be_told_to_leave
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fenced import FencedOpener
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import (
+    STAYS_OUT,
+    watch_removal,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fence import (
+    FencedOpener,
+    needs_leave_call,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import Mfa
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
@@ -34,7 +39,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 _STEADY = 10.0
 """Seconds for a mesh to become steady; after that the prune is given up."""
 _ALONE = 5.0
-"""Seconds until a node that drops its links one by one may have any left."""
+"""Seconds within which a node that drops its links one by one has to drop all of them."""
 _STAYS_FENCED = 10.0
 """Seconds for which a fenced node has to stay out: one that is not fenced was back within 0.9."""
 _TRIES = 3
@@ -53,11 +58,12 @@ class ErlangPruner:
         self._disconnect = disconnect
 
     async def prune(self, actions: Sequence[Action], desired: Sequence[Node], leave: bool, report: Report) -> None:
-        """Prune, check on the members that stay that the nodes are gone, and retry for a node that came back. An
-        interruption falls between two tries: in each, all nodes go at the same time.
+        """Prune nodes, verify on the remaining members that they are gone, and retry for nodes that came back.
 
-        :param leave: have each node leave by a call on itself (once the mesh is steady, where the members prevent
-            overlapping partitions); otherwise its observers drop it.
+        Each attempt removes all nodes concurrently. An interruption takes effect between two attempts.
+
+        :param leave: make each node leave by a call on itself, after the mesh is steady if the members prevent
+            overlapping partitions. Otherwise its observers drop it.
         """
         staying = [node for node in desired if self._members.answers(node.name)]
         waits = self._members.mesh.exclusive and leave
@@ -75,21 +81,19 @@ class ErlangPruner:
     async def _try(
         self, actions: Sequence[Action], staying: Sequence[Node], leave: bool, report: Report
     ) -> Sequence[Action]:
-        """
-        :returns: the actions to try again.
-        """
+        """Make one attempt, and return the actions to retry."""
         going = sorted({action.node for action in actions})
         reasons = await (self._leave_all(going, staying) if leave else self._drop(actions))
         stays_out = _STAYS_FENCED if self._members.fencing else STAYS_OUT
-        watched = await watch(self._members, frozenset(going), staying, stays_out)
+        removal = await watch_removal(self._members, frozenset(going), staying, stays_out)
         problems: Problems = {
-            action: (reasons.get(action.node) or watched.problem(_BACK)) if action.node in watched.listed else None
+            action: (reasons.get(action.node) or removal.problem(_BACK)) if action.node in removal.listed else None
             for action in actions
         }
         report_problems(problems, report)
         left = [action for action in actions if problems[action]]
         refused = not leave and all(reasons.get(action.node) for action in left)
-        return left if watched.answered and not refused else ()
+        return left if removal.answered and not refused else ()
 
     async def _leave_all(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, Optional[str]]:
         members = [node.name for node in staying]
@@ -108,13 +112,10 @@ class ErlangPruner:
         problem = fence.leave_problem(answer)
         if not problem:
             fencing.fenced.add(name)
-        return await self.leave(name) if has_to_be_told_to_leave(answer) else problem
+        return await self.leave(name) if needs_leave_call(answer) else problem
 
     async def leave(self, name: str) -> Optional[str]:
-        """Have the node drop all its links at once.
-
-        :returns: why it did not, or None.
-        """
+        """Make a node drop all its links at once, and return the problem, or None."""
         try:
             await self._members.call(name, _LEAVE)
         except UnreachableError as error:
@@ -122,11 +123,11 @@ class ErlangPruner:
         except BadRpc as error:
             if error.missing != _LEAVE.text:
                 return error.reason
-            return await self._leave_while_global_sleeps(name)
+            return await self._leave_with_global_suspended(name)
         return None
 
-    async def _leave_while_global_sleeps(self, name: str) -> Optional[str]:
-        """The same before OTP 25.1, which has no ``global:disconnect/0``."""
+    async def _leave_with_global_suspended(self, name: str) -> Optional[str]:
+        """Make a node leave before OTP 25.1, which has no ``global:disconnect/0``."""
         try:
             try:
                 await self._members.call(name, _SUSPEND)
@@ -143,16 +144,12 @@ class ErlangPruner:
         return not await self._members.call(name, _NODES)
 
     async def _drop(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
-        """
-        :returns: for each node why one of the calls failed, if one did. Whether the drop worked shows in the views.
-        """
-        by_observer: dict[str, list[str]] = {}
-        for action in actions:
-            by_observer.setdefault(str(action.observer), []).append(action.node)
-        found = await asyncio.gather(*(self._drop_on(observer, names) for observer, names in by_observer.items()))
+        """Make the observers drop the nodes, and return the failures by node. Only the views prove success."""
+        found = await asyncio.gather(*(self._drop_on(observer, todo) for observer, todo in by_observer(actions)))
         return {name: reason for reasons in found for name, reason in reasons.items() if reason}
 
-    async def _drop_on(self, observer: str, names: Sequence[str]) -> Mapping[str, Optional[str]]:
+    async def _drop_on(self, observer: str, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
+        names = [action.node for action in actions]
         if self._disconnect:
             reasons = await asyncio.gather(*(self._call(observer, self._disconnect.call(name)) for name in names))
             return dict(zip(names, reasons))
@@ -169,6 +166,14 @@ class ErlangPruner:
         return None
 
     async def _is_steady(self, nodes: Sequence[Node]) -> bool:
-        """Whether on every member ``global`` has synchronised with all listed peers."""
+        """Return True if ``global`` on every member has synchronised with all listed peers."""
         names = frozenset(node.name for node in nodes)
         return not missing_inside_islands(await self._members.views(nodes, names), names)
+
+
+def by_observer(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:
+    """Group actions by the member on which they are called."""
+    groups: dict[str, list[Action]] = {}
+    for action in actions:
+        groups.setdefault(str(action.observer), []).append(action)
+    return groups.items()

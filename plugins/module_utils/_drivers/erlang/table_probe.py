@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a member keeps a member table, RabbitMQ's or Mnesia's: the question and its answer (pure).
+"""Detects whether a member of a mesh keeps a member table, RabbitMQ's or Mnesia's.
 
-The question for its view also asks each member whether it may have one; a second call then reads it. Neither loads a
-module on the member, and only the call to RabbitMQ's monitor waits, up to a time limit. A stopped Mnesia does not
-answer; the members where it runs have its node in their schema.
+The view query reports whether a member may have a table, and a second call then reads it. Neither loads a module on the
+member, and only the call to RabbitMQ's monitor waits, up to a timeout. A stopped Mnesia does not respond, but the
+members that run Mnesia have its node in their schema.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     unless_it_fails,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.names import names_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MNESIA, RABBITMQ, TableReport
 
 _UNDEFINED = atom("undefined")
@@ -39,15 +39,14 @@ _NONE = "false"
 _RABBITMQ = call("application", "get_key", atom("rabbit"), atom("vsn"))
 # The table that mnesia:system_info(db_nodes) reads. It exists as long as Mnesia runs.
 _SETTINGS = atom("mnesia_gvar")
-MAY_HAVE_ONE = operation(
+MAY_HAVE_TABLE = operation(
     "or",
     *(
         call("erlang", "function_exported", atom(module), atom("module_info"), integer(0))
         for module in ("rabbit", "mnesia")
     ),
 )
-"""True or false, for the question to all members: loaded modules are the cheapest thing to ask for. Once an application
-was started, its module stays loaded."""
+"""The cheap test in the view query: once an application has been started, its module stays loaded."""
 
 _MONITOR = atom("rabbit_node_monitor")
 _ASK_MONITOR = call("gen_server", "call", _MONITOR, atom("partitions"), variable("Milliseconds"))
@@ -67,15 +66,18 @@ _TABLE = if_true(operation("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, unless_it
 
 
 def table_call(timeout: float) -> RemoteCall:
-    """The call on a member that may have a table.
+    """Build the call that reads the table of a member.
 
-    :param timeout: seconds for RabbitMQ to answer whether it is partitioned.
+    :param timeout: seconds for RabbitMQ to report whether it is partitioned.
     """
     return evaluation(_TABLE, {"Milliseconds": int(timeout * 1000)})
 
 
 def table_in(answer: Any) -> Optional[TableReport]:
-    """:raises UnreachableError: that call cannot have given this answer."""
+    """Parse the answer to :func:`table_call`.
+
+    :raises UnreachableError: the answer is malformed.
+    """
     if answer == _NONE:
         return None
     if answer == _SHARED:

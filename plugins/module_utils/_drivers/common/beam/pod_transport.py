@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The transport through port-forwards of Kubernetes."""
+"""The transport that reaches members through Kubernetes port-forwards."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ class PortForwardTransport(Transport):
             await asyncio.wait(ending)
 
     async def _ready(self, deadline: float) -> ApiServer:
-        """The API server, opened once for all members of a round."""
+        """Return the API server, which is opened once for all members of a round."""
         if not self._server:
             self._server = asyncio.ensure_future(ApiServer.open(self._config, deadline))
             self._server.add_done_callback(_retrieve_exception)
@@ -120,7 +120,7 @@ class PortForwardTransport(Transport):
         return Pod(str(namespace), str(pod_name))
 
     async def _pod_of_undesired(self, name: str, server: ApiServer, deadline: float) -> Pod:
-        """The pod of an undesired member. Only its name is known, and members could list any name."""
+        """Find the pod of an undesired member from its name, which is untrusted: members can list any name."""
         trace = trace_of(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
         namespaces = trace.within(server.connection.namespaces(self._config)) if trace else []
         if not trace or not namespaces:
@@ -155,7 +155,7 @@ def _listed(namespaces: list[str]) -> str:
 def _explained(
     error: UnreachableError, name: str, pod: Pod, forwards: list[PortForward], has_epmd: bool
 ) -> UnreachableError:
-    """The same error with the problem in the pod, if the far end of a port-forward reported one after it was opened."""
+    """Add to an error the problem that the pod's end of a port-forward reported, if any."""
     problem = next((forward.problem for forward in forwards if forward.problem), None)
     if not problem:
         return type(error)(f"{error.reason} (port-forward to {pod})", error.silent, error.answers_as, error.hopeless)

@@ -1,14 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What nodes say, as plain frozen data (pure)."""
+"""Parses the replies of RabbitMQ nodes into immutable data. No I/O."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 from typing import Any, Mapping, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.names import names_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ, TableReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
@@ -17,25 +17,30 @@ MNESIA, KHEPRI = "mnesia", "khepri"
 _STOPPED, _UNKNOWN, _JOINED = "stopped", "unknown", "joined"
 
 
-class Shared(NamedTuple):
-    """The quorum queues and streams of a cluster. ``lacking``: the members that have no copy of some. ``stuck``: how
-    many have no majority of their copies running, such as ``named``."""
+class ReplicaStatus(NamedTuple):
+    """The state of the quorum queues and streams of a cluster.
+
+    ``lacking``: the members that lack a replica. ``stuck``: how many queues and streams have no majority of their
+    replicas running. ``named``: the names of a few of those queues and streams.
+    """
 
     lacking: frozenset[str] = frozenset()
     stuck: int = 0
     named: tuple[str, ...] = ()
 
 
-NO_QUEUES = Shared()
+NO_QUEUES = ReplicaStatus()
 
 
 @dataclass(frozen=True)
 class RabbitView(View):
-    """``version``: such as 3.10.8. ``store``: MNESIA or KHEPRI. ``alarms``: what any member has too little of.
-    ``drained``: it is in maintenance, and serves no clients. ``shared``: None if it was not asked for the queues.
+    """The view of a RabbitMQ node.
 
-    Only of a node that knows no other: ``data``, what it would lose if it joined one, and ``declared``, the definitions
-    that it needs to find there: each in words, with a number that stands for its value.
+    ``version``: such as 3.10.8. ``store``: MNESIA or KHEPRI. ``alarms``: the resources that any member is short of.
+    ``drained``: the node is in maintenance mode and serves no clients. ``replicas``: None if it was not queried.
+
+    Only a node without peers has ``data``, which joining would delete, and ``declared``, the definitions that the
+    cluster must also have. ``declared`` maps a description of each definition to a hash of its value.
     """
 
     version: str = ""
@@ -44,7 +49,7 @@ class RabbitView(View):
     declared: Mapping[str, int] = field(default_factory=dict)
     alarms: frozenset[str] = frozenset()
     drained: bool = False
-    shared: Optional[Shared] = None
+    replicas: Optional[ReplicaStatus] = None
 
     @property
     def series(self) -> str:
@@ -52,7 +57,10 @@ class RabbitView(View):
 
 
 def view_in(observer: str, answer: Any) -> RabbitView:
-    """:raises UnreachableError: RabbitMQ does not run there, or the answer has an unexpected shape."""
+    """Parse the reply to the view query.
+
+    :raises UnreachableError: RabbitMQ does not run there, or the answer has an unexpected shape.
+    """
     if answer == _STOPPED:
         raise UnreachableError(
             f"RabbitMQ does not run on {observer}, although its Erlang does: rabbitmqctl start_app (after "
@@ -77,7 +85,7 @@ def view_in(observer: str, answer: Any) -> RabbitView:
 
 
 def with_own(view: RabbitView, answer: Any) -> RabbitView:
-    """The view of a node that knows no other, with what it holds.
+    """Add to the view of a node without peers the data and definitions that the node holds.
 
     :raises UnreachableError: it has joined others meanwhile, or the answer has an unexpected shape.
     """
@@ -90,7 +98,7 @@ def with_own(view: RabbitView, answer: Any) -> RabbitView:
 
 
 def data_in(answer: Any) -> frozenset[str]:
-    """In words, such as ``queue orders``.
+    """Parse a list of data into descriptions such as ``queue orders``.
 
     :raises UnreachableError: the answer has an unexpected shape.
     """
@@ -100,7 +108,7 @@ def data_in(answer: Any) -> frozenset[str]:
 
 
 def definitions_in(answer: Any) -> dict[str, int]:
-    """See ``declared`` of :class:`RabbitView`.
+    """Parse a list of definitions, see ``declared`` of :class:`RabbitView`.
 
     :raises UnreachableError: the answer has an unexpected shape.
     """
@@ -112,9 +120,9 @@ def definitions_in(answer: Any) -> dict[str, int]:
 
 
 def text_in(answer: Any) -> str:
-    """
-    :param answer: a binary, or a string as a list of characters or of bytes.
-    :raises UnreachableError: it is none.
+    """Parse a binary, or a string given as a list of characters or bytes.
+
+    :raises UnreachableError: the term is neither.
     """
     try:
         if isinstance(answer, (bytes, list)):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Completes what the nodes say of themselves by what they say of others."""
+"""Completes the nodes' own views into a member table, by querying members about other members."""
 
 from __future__ import annotations
 
@@ -9,24 +9,24 @@ import asyncio
 from dataclasses import replace
 from typing import Mapping, Sequence, cast
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.script import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.answers import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
+    GONE,
+    at_risk_call,
+    at_risk_in,
+    is_gone_call,
+    replica_status_call,
+    replica_status_in,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     NO_QUEUES,
     RabbitView,
-    Shared,
+    ReplicaStatus,
     definitions_in,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.others import (
-    GONE,
-    is_gone_call,
-    only_call,
-    only_in,
-    shared_call,
-    shared_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table import (
-    Missing,
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table_builder import (
+    Departing,
     Views,
     emptied,
     main_of,
@@ -44,15 +44,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
 
 _WITNESSES = 2
 _HOST = 2.0
-"""Seconds for the host of a silent member to answer another member."""
-_NOBODY_KNOWS = (
+"""Seconds for the host of an unresponsive member to respond to another member."""
+_UNCONFIRMED = (
     "nobody can say that it is gone: {}. If you know that it is, set policy.silent_is_dead: true, or run "
     "rabbitmqctl forget_cluster_node"
 )
 
 
-class Look:
-    """``views`` are those of the last look."""
+class ClusterObserver:
+    """Builds the member table of each observation. ``views``: those of the last observation."""
 
     def __init__(self, members: BeamMembers, topology: Topology) -> None:
         self.views: Views = {}
@@ -65,7 +65,7 @@ class Look:
         self._before_it_answers = frozenset(names[: names.index(HANDSHAKE)])
 
     async def complete(self, seen: Observation, desired: Sequence[Node]) -> Observation:
-        """The same observation, with the member table."""
+        """Return the observation with its member table."""
         self.views = views = cast(Mapping[str, RabbitView], seen.views)
         main = main_of(views)
         if not main:
@@ -77,23 +77,25 @@ class Look:
         self.views = views = without_links(views, lost)
         main = views[main.observer]
         going = sorted(((main.peers | {main.observer}) - names) | lost)
-        asked = (self._missing(name, seen, main, lost) for name in going)
+        asked = (self._departing(name, seen, main, lost) for name in going)
         missing = dict(zip(going, await asyncio.gather(*asked)))
-        table = table_of(views, main, names, missing, await self._shared(main, names))
+        table = table_of(views, main, names, missing, await self._replica_status(main, names))
         return replace(seen, views=views, member_table=table)
 
-    async def _shared(self, main: RabbitView, desired: frozenset[str]) -> Shared:
-        """Who is to be given copies of queues, and which queues cannot work. A node that is alone is not asked."""
+    async def _replica_status(self, main: RabbitView, desired: frozenset[str]) -> ReplicaStatus:
+        """Determine which members need replicas and which queues lack a quorum. A lone node is not queried."""
         members = main.peers | {main.observer}
         if not main.peers:
             return NO_QUEUES
-        told = [view.shared for view in self.views.values() if view.shared and view.peers | {view.observer} == members]
-        call = shared_call(desired, self._grow)
+        reported = [
+            view.replicas for view in self.views.values() if view.replicas and view.peers | {view.observer} == members
+        ]
+        call = replica_status_call(desired, self._grow)
         try:
-            shared = told[0] if told else shared_in(await self._members.call(main.observer, call))
+            replicas = reported[0] if reported else replica_status_in(await self._members.call(main.observer, call))
         except (UnreachableError, BadRpc):
             return NO_QUEUES
-        return shared._replace(lacking=shared.lacking & members & self.views.keys())
+        return replicas._replace(lacking=replicas.lacking & members & self.views.keys())
 
     async def _declared(self, main: RabbitView) -> dict[str, int]:
         try:
@@ -101,18 +103,18 @@ class Look:
         except (UnreachableError, BadRpc):
             return {}
 
-    async def _missing(self, name: str, seen: Observation, main: RabbitView, lost: frozenset[str]) -> Missing:
+    async def _departing(self, name: str, seen: Observation, main: RabbitView, lost: frozenset[str]) -> Departing:
         witnesses = [one for one, view in sorted(self.views.items()) if name in view.peers and one != name]
         if not witnesses:
-            return Missing("no member lists it")
+            return Departing("no member lists it")
         try:
-            only = only_in(await self._members.call(witnesses[0], only_call(name, lost)))
+            only = at_risk_in(await self._members.call(witnesses[0], at_risk_call(name, lost)))
         except (UnreachableError, BadRpc) as error:
-            return Missing(f"{witnesses[0]} does not say what only it has: {error.reason}")
-        return Missing(await self._why_alive(name, seen, witnesses), only)
+            return Departing(f"{witnesses[0]} does not say what only it has: {error.reason}")
+        return Departing(await self._why_alive(name, seen, witnesses), only)
 
     async def _why_alive(self, name: str, seen: Observation, witnesses: Sequence[str]) -> str:
-        """Why a member is not known to be gone; empty if it is."""
+        """Return why a member may still be alive, or an empty string if it is known to be down."""
         for one in witnesses:
             if name in self.views[one].linked:
                 return f"{one} lists it as running"
@@ -120,20 +122,23 @@ class Look:
         if not why:
             return "it was not asked"
         if await self._is_there(name, why):
-            # What hangs takes connections all the same, and would be forgotten once it goes on.
+            # A hanging node still accepts connections, and would find itself forgotten when it resumes.
             return f"something is there: {why.reason}"
         is_gone = why.hopeless and why.phase in (PORT, PortForwardError.phase)
         if self._silent_is_dead or (is_gone and why.phase == PortForwardError.phase):
             return ""
         if not is_gone:
-            return _NOBODY_KNOWS.format(why.reason)
+            return _UNCONFIRMED.format(why.reason)
         if len(witnesses) < _WITNESSES:
-            return _NOBODY_KNOWS.format(f"{len(witnesses)} member runs that could ask its host, and two have to")
+            return _UNCONFIRMED.format(f"{len(witnesses)} member runs that could ask its host, and two have to")
         return await self._why_not_gone(name, witnesses)
 
     async def _is_there(self, name: str, why: Unreachable) -> bool:
-        """Whether a node that gives no answer may hang. One that has hung for long takes no connection any more, while
-        its epmd still knows it, or its host refuses other ones."""
+        """Return True if an unresponsive node may merely be hanging.
+
+        A node that has hung for long accepts no more connections, but its epmd still knows it, or its host refuses
+        other connections.
+        """
         if why.silent or why.phase not in self._before_it_answers:
             return True
         if why.hopeless or why.phase != PORT:
@@ -141,7 +146,7 @@ class Look:
         return not self._port or await _is_up(name.partition("@")[2], self._epmd_port)
 
     async def _why_not_gone(self, name: str, witnesses: Sequence[str]) -> str:
-        """Why the host of a member does not say to others either that it is gone; empty if it does."""
+        """Have other members probe a member's host. Return an empty string if they confirm that it is down."""
         call = is_gone_call(name, self._port, self._epmd_port, _HOST)
         for one in witnesses[:_WITNESSES]:
             try:
@@ -149,12 +154,12 @@ class Look:
             except (UnreachableError, BadRpc) as error:
                 answer = error.reason
             if answer != GONE:
-                return _NOBODY_KNOWS.format(f"{one} asked its host, which gives no clear answer")
+                return _UNCONFIRMED.format(f"{one} asked its host, which gives no clear answer")
         return ""
 
 
 async def _is_up(host: str, port: int) -> bool:
-    """Whether a host takes or refuses a connection; one that is gone does neither."""
+    """Return True if a host accepts or refuses a connection. A host that is down does neither."""
     deadline = asyncio.get_running_loop().time() + _HOST
     try:
         for address in await addresses_of(host, deadline, UnreachableError):

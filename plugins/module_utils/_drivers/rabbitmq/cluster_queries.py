@@ -1,17 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What members are asked about others: whether one is gone, what would be lost with it, and who lacks copies (pure)."""
+"""Builds and parses the queries about other members: whether a node is down, what would be lost with it, and which
+members lack replicas. No I/O."""
 
 from __future__ import annotations
 
 from typing import Any, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.names import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.script import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.answers import Shared, text_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import ReplicaStatus, text_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, charlist
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, charlist, names_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 
 GONE = "gone"
@@ -45,7 +45,7 @@ _IS_GONE = """
             end
     end
 """
-COPIES = """
+REPLICAS = """
     Copies = fun(Queue) ->
         case amqqueue:get_type_state(Queue) of
             #{nodes := Nodes} when is_map(Nodes) -> maps:keys(Nodes);
@@ -55,7 +55,7 @@ COPIES = """
     end,
     Votes = fun(Queue) -> lists:member(amqqueue:get_type(Queue), [rabbit_quorum_queue, rabbit_stream_queue]) end,
 """
-"""A quorum queue or a stream needs most of its copies, and goes on counting those of nodes that are gone."""
+"""A quorum queue or a stream needs a majority of its replicas, and still counts replicas on nodes that are down."""
 _QUORUM = """
     Quorum = fun(Queues) -> [Q || Q <- Queues, amqqueue:get_type(Q) =:= rabbit_quorum_queue] end,
     Blank = fun() ->
@@ -76,11 +76,12 @@ _QUORUM = """
     end,
     Works = fun(Name, All, Without) -> 2 * Good(Name, All, Without) > length(All) end,
 """
-"""``Blanks`` are the copies of quorum queues that members are listed with and know nothing of, since they lost their
-disks. With Khepri such a node can become a member again by itself, and looks like any other. A queue that is just
-declared is listed a little before its copies are there. ``Works`` tells whether a queue has most of its copies, without
-those of some nodes."""
-_OWED = """
+"""``Blanks`` returns the quorum queue replicas that are listed on a member which lost its disk and does not have them.
+
+With Khepri such a node can rejoin by itself and looks like any other member. A newly declared queue is listed shortly
+before its replicas exist. ``Works`` checks that a queue has a majority of its replicas, not counting the given ones.
+"""
+_PENDING = """
     Owed = fun() ->
         case rabbit_runtime_parameters:value_global(selfheal_cluster_copies) of not_found -> []; All -> All end
     end,
@@ -92,12 +93,12 @@ _OWED = """
         2 * Good(Name, All, [{Node, Name} | Without]) >= length(All)
     end,
 """
-"""The copies of quorum queues that members had before they lost their disks, and are to get again. The cluster keeps
-them as a global parameter, so that a run that is killed is taken up by the next."""
-WITH_OWED = f"{COPIES}{_QUORUM}{_OWED}"
-"""All that tells which copies there are, which work, and which are owed."""
+"""The quorum queue replicas that members lost with their disks and must get again. The cluster stores them as a
+global parameter, so that the next run continues the work of a killed run."""
+PENDING_REPLICAS = f"{REPLICAS}{_QUORUM}{_PENDING}"
+"""All functions that determine which replicas exist, which work and which are pending."""
 LOST = f"""
-    {COPIES}
+    {REPLICAS}
     Alive = fun() -> [node() | nodes()] -- Emptied end,
     Elects = case lists:member(Node, Emptied) of true -> 1; false -> 0 end,
     IsLost = fun(Queue) ->
@@ -119,10 +120,10 @@ LOST = f"""
         lists:usort([Named(Q) || Q <- rabbit_amqqueue:list() ++ Down, IsLost(Q)])
     end,
 """
-"""What would be lost with ``Node``, as :func:`only_in` reads it. Half of the copies have all messages between them, and
-one of ``Emptied`` comes back, so that they can elect a leader."""
-_SHARED = f"""
-    {WITH_OWED}
+"""Determines what would be lost with ``Node``, in the form that :func:`at_risk_in` parses. Half of the replicas hold
+all messages between them, and a node of ``Emptied`` comes back, so they can elect a leader."""
+_REPLICA_STATUS = f"""
+    {PENDING_REPLICAS}
     Lost = Blanks(),
     Shared = [{{amqqueue:get_name(Q), Copies(Q)}} || Q <- rabbit_amqqueue:list(), Votes(Q)],
     {{Working, Stuck}} = lists:partition(fun({{Name, All}}) -> Works(Name, All, Lost) end, Shared),
@@ -142,12 +143,12 @@ _SHARED = f"""
 """
 
 
-def truth(value: bool) -> Atom:
+def boolean(value: bool) -> Atom:
     return Atom("true" if value else "false")
 
 
 def is_gone_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:
-    """Have a member ask the host of another one whether it still runs there.
+    """Build the call in which a member probes the host of a node to find out whether the node still runs.
 
     :param port: the port on which all nodes listen, None if epmd knows it.
     :param seconds: for each answer of the host.
@@ -163,16 +164,16 @@ def is_gone_call(node: str, port: Optional[int], epmd_port: int, seconds: float)
     return script(_IS_GONE, values)
 
 
-def only_call(node: str, emptied: frozenset[str] = frozenset()) -> RemoteCall:
-    """Ask for the queues and streams that would be lost with a node, since nobody else has them or too few do.
+def at_risk_call(node: str, emptied: frozenset[str] = frozenset()) -> RemoteCall:
+    """Build the query for the queues and streams that would lose their last replica or their quorum with a node.
 
-    :param emptied: the nodes that have lost their copies already, and join again.
+    :param emptied: the nodes that have already lost their replicas and will rejoin.
     """
     return script(f"{LOST} Lost()", {"Node": Atom(node), "Emptied": [Atom(one) for one in sorted(emptied)]})
 
 
-def only_in(answer: Any) -> tuple[str, ...]:
-    """Such as ``queue:shop/orders``.
+def at_risk_in(answer: Any) -> tuple[str, ...]:
+    """Parse the reply to :func:`at_risk_call` into names such as ``queue:shop/orders``.
 
     :raises UnreachableError: the answer has an unexpected shape.
     """
@@ -181,20 +182,23 @@ def only_in(answer: Any) -> tuple[str, ...]:
     return tuple(f"{text_in(kind)}:{text_in(host)}/{text_in(name)}" for kind, host, name in answer)
 
 
-def shared_call(nodes: frozenset[str], grow: bool) -> RemoteCall:
-    """Ask for the quorum queues and streams: which of the nodes are to be given copies, and how many cannot work.
+def replica_status_call(nodes: frozenset[str], grow: bool) -> RemoteCall:
+    """Build the query for the nodes that need replicas, and for the quorum queues and streams without a quorum.
 
-    :param grow: whether they are to have one of each, and not only those that they had.
+    :param grow: the nodes need a replica of every queue and stream, not only of those that they had.
     """
-    return script(_SHARED, {"Asked": [Atom(node) for node in sorted(nodes)], "Grow": truth(grow)})
+    return script(_REPLICA_STATUS, {"Asked": [Atom(node) for node in sorted(nodes)], "Grow": boolean(grow)})
 
 
-def shared_in(answer: Any) -> Shared:
-    """:raises UnreachableError: the answer has an unexpected shape."""
+def replica_status_in(answer: Any) -> ReplicaStatus:
+    """Parse the reply to :func:`replica_status_call`.
+
+    :raises UnreachableError: the answer has an unexpected shape.
+    """
     if not isinstance(answer, tuple) or len(answer) != 3 or not isinstance(answer[1], int):
         raise UnreachableError("what it says of its quorum queues is malformed")
     lacking, stuck, named = answer
     if not isinstance(named, list) or not all(isinstance(one, tuple) and len(one) == 2 for one in named):
         raise UnreachableError("its list of quorum queues is malformed")
     names = tuple(f"{text_in(host)}/{text_in(name)}" for host, name in named)
-    return Shared(names_in(lacking, "its list of members without copies"), stuck, names)
+    return ReplicaStatus(names_in(lacking, "its list of members without copies"), stuck, names)

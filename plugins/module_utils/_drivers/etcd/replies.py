@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a member of etcd says, checked (pure). Numbers of 64 bits come as texts."""
+"""Parses and validates the replies of etcd's JSON gateway, in which 64-bit numbers are strings. No I/O."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _MOST_MEMBERS = 1000
 
 
 class Status(NamedTuple):
-    """``leader`` is None if the member knows none."""
+    """The reply to ``maintenance/status``. ``leader`` is None if the member knows no leader."""
 
     member: int
     cluster: int
@@ -24,7 +24,7 @@ class Status(NamedTuple):
 
 
 class Alarm(NamedTuple):
-    """``kind``: such as NOSPACE and CORRUPT. ``member``: the id of the one that has it, 0 if etcd cannot tell."""
+    """An alarm, such as NOSPACE or CORRUPT. ``member``: the id of the affected member, 0 if etcd does not know it."""
 
     kind: str
     member: int
@@ -52,8 +52,9 @@ class Listed(NamedTuple):
 
 
 def status_in(answer: Mapping[str, Any]) -> Status:
-    """
-    :raises ValueError: it is no answer of ``maintenance/status``.
+    """Parse the reply to ``maintenance/status``.
+
+    :raises ValueError: the reply is malformed.
     """
     header = answer.get("header")
     if not isinstance(header, Mapping):
@@ -64,9 +65,9 @@ def status_in(answer: Mapping[str, Any]) -> Status:
 
 
 def list_in(answer: Mapping[str, Any]) -> tuple[Listed, ...]:
-    """The members by their ids.
+    """Parse the reply to ``cluster/member/list`` into members sorted by id.
 
-    :raises ValueError: it is no answer of ``cluster/member/list``.
+    :raises ValueError: the reply is malformed.
     """
     members = answer.get("members")
     if not isinstance(members, list) or not 0 < len(members) <= _MOST_MEMBERS:
@@ -75,8 +76,9 @@ def list_in(answer: Mapping[str, Any]) -> tuple[Listed, ...]:
 
 
 def alarms_in(answer: Mapping[str, Any]) -> frozenset[Alarm]:
-    """
-    :raises ValueError: it is no answer of ``maintenance/alarm``.
+    """Parse the reply to ``maintenance/alarm``.
+
+    :raises ValueError: the reply is malformed.
     """
     alarms = answer.get("alarms", [])
     if not isinstance(alarms, list) or not all(isinstance(alarm, Mapping) for alarm in alarms):
@@ -94,7 +96,7 @@ def connected_in(metrics: str) -> frozenset[int]:
 
 
 def host_of(url: str) -> Optional[str]:
-    """The host in a URL, an address of IPv6 without its brackets."""
+    """Return the host of a URL, without the brackets of an IPv6 address."""
     found = _URL.fullmatch(url)
     return (found["v6"] or found["host"]) if found else None
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a member is asked for its view. Each driver has a question of its own."""
+"""The interface through which a driver queries an Erlang node for its view."""
 
 from __future__ import annotations
 
@@ -14,28 +14,29 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
 
 
-class ViewQuestion:
-    """The base class of all questions.
+class ViewQuery:
+    """The base class of all view queries.
 
-    ``desired``: the names of the desired nodes. ``calls`` are sent to each member, to a new one with the handshake.
+    ``desired``: the names of the desired nodes. ``calls``: sent to each member, together with the handshake if the
+    connection is new.
     """
 
     desired: frozenset[str]
     calls: Sequence[RemoteCall]
 
     async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
-        """The member's view. It may take further calls.
+        """Build the member's view from the answers, making further calls if needed.
 
-        :param answers: one for each of the calls.
-        :raises UnreachableError: a call failed there, or has an answer that it cannot have.
+        :param answers: one for each of ``calls``.
+        :raises UnreachableError: a call failed on the member, or its answer is malformed.
         """
         raise NotImplementedError
 
 
 def returned(answer: CallResult) -> Any:
-    """What the call returned.
+    """Return the value of a call.
 
-    :raises UnreachableError: it failed.
+    :raises UnreachableError: the call failed on the member.
     """
     if isinstance(answer, BadRpc):
         raise UnreachableError(answer.reason)

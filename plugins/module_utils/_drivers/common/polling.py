@@ -1,0 +1,65 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Polls a cluster until a condition holds or the time is up."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Awaitable, Callable
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+
+_POLL = 0.1
+SETTLE = 15.0
+"""Seconds that a mesh gets to complete itself. 20 Erlang nodes took up to 3.7, and 50 up to 2.9."""
+UNCHANGED = 5.0
+"""Seconds without a change in the views after which the wait ends."""
+
+
+async def until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL) -> bool:
+    """Check the condition at once, and then every ``poll`` seconds.
+
+    :returns: whether it held in time.
+    """
+    now = asyncio.get_running_loop().time
+    deadline = now() + seconds
+    while not await holds():
+        if now() > deadline:
+            return False
+        await asyncio.sleep(poll)
+    return True
+
+
+async def until_it_lasts(
+    holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL
+) -> None:
+    """Wait until the condition holds, then keep checking for ``lasts`` seconds or until it breaks.
+
+    The caller reads the outcome from the state that ``holds`` saw last.
+    """
+
+    async def broken() -> bool:
+        return not await holds()
+
+    if await until(holds, seconds, poll):
+        await until(broken, lasts, poll)
+
+
+async def settled(
+    observe: Callable[[], Awaitable[Observation]], done: Callable[[Observation], bool], poll: float
+) -> Observation:
+    """Observe every ``poll`` seconds until ``done`` holds, the views no longer change, or the time is over.
+
+    :returns: the last observation.
+    """
+    now = asyncio.get_running_loop().time
+    deadline = now() + SETTLE
+    last_change, last = now(), None
+    while True:
+        observation = await observe()
+        if observation != last:
+            last_change, last = now(), observation
+        if done(observation) or now() > deadline or now() - last_change > UNCHANGED:
+            return observation
+        await asyncio.sleep(poll)
