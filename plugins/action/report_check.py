@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
     NOT_WHOLE,
     UNTOLD,

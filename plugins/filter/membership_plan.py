@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.listing import discovery_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError, checked
 

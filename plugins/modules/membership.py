@@ -468,8 +468,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.values im
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.failing import failing_on
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import keep_whole
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import pace_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, failing_on
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events_file import EventsFile
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 
 def run_module(request: Request) -> Returned:
@@ -477,26 +480,18 @@ def run_module(request: Request) -> Returned:
 
 
 def _run(request: Request) -> Returned:
-    # The action plugin imports this file for its options, also where the module runs elsewhere.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import pace_of
-    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
-    from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
-
     params = request.params
     topology = topology_of(params)
     pace = pace_of(topology.source, params)
     topology = replace(topology, warnings=topology.warnings + pace.warnings)
-    memory = memory_of(topology, params["memory"], duration_of("lock_timeout", params["lock_timeout"]))
+    state = open_state(topology, params["memory"], duration_of("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:
-        memory.table.take_word(for_later_runs=not request.check_mode)
+        state.table.override_intent(for_later_runs=not request.check_mode)
     events = EventsFile(topology.name, params["events_file"], request.masked)
     if request.check_mode or not pace.duration:
-        return converge(topology, request.check_mode, params["max_rounds"], params["full"], memory, events.append)
-    # A single run is over in the time that it takes to load.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import keep_whole
-
+        return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
     try:
-        kept = keep_whole(topology, params["max_rounds"], params["full"], pace, events.append, memory)
+        kept = keep_whole(topology, params["max_rounds"], params["full"], pace, events.append, state)
     except RoundError as error:
         error.warnings = [*error.warnings, *events.problems]
         raise

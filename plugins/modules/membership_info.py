@@ -294,22 +294,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.failing import failing_on
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import failing_on, inspect
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 
 def run_module(request: Request) -> Returned:
-    # The action plugin imports this file for its options, also where the module runs elsewhere.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.explain import explain
-    from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
-    from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
-
     params = request.params
-    node = params["node"]
 
     def look() -> Returned:
         topology = topology_of(params)
-        memory = memory_of(topology, params["memory"])
-        return explain(topology, params["full"], node, memory) if node else inspect(topology, params["full"], memory)
+        return inspect(topology, params["full"], open_state(topology, params["memory"]), params["node"])
 
     return failing_on(params["fail_on"], look)
 

@@ -114,8 +114,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.values im
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 _LONGEST = 999_999_999 * 86400
 """The state file cannot hold a later time."""
@@ -123,9 +123,9 @@ _LONGEST = 999_999_999 * 86400
 
 def run_module(request: Request) -> Returned:
     params = request.params
-    memory = memory_of(topology_of(params), params["memory"])
-    if not memory.folder:
-        problem = "; ".join(memory.problems) or "this topology has no memory, so that no run would find the pause"
+    state = open_state(topology_of(params), params["memory"])
+    if not state.folder:
+        problem = "; ".join(state.problems) or "this topology has no memory, so that no run would find the pause"
         raise OptionError("memory", f"{problem}: set memory to a folder, or paused_until in the topology")
     pause = None
     if params["state"] == "present":
@@ -134,15 +134,15 @@ def run_module(request: Request) -> Returned:
         seconds = duration_of("for", params["for"], most=_LONGEST)
         if seconds:
             pause = Pause(time.time() + seconds, str(request.masked(params["why"])), _user())
-    changed = pause is not None or memory.has_pause
+    changed = pause is not None or state.pause.is_stored
     if changed and not request.check_mode:
-        memory.pause(pause)
-    paused = memory.paused
+        state.pause.set(pause)
+    paused = state.pause.reason()
     text = (
         f"{paused or 'it is not paused'}: this counts for runs on {socket.gethostname()} with the memory "
-        f"{os.path.dirname(memory.folder)}. Others go on, unless the topology says paused_until"
+        f"{os.path.dirname(state.folder)}. Others go on, unless the topology says paused_until"
     )
-    return Returned({"changed": changed, "folder": memory.folder, "paused": paused, "msg": text}, memory.problems)
+    return Returned({"changed": changed, "folder": state.folder, "paused": paused, "msg": text}, state.problems)
 
 
 def _user() -> str:

@@ -164,7 +164,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log_discovery, log_duration
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.listing import listing_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import listing_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 

@@ -11,8 +11,7 @@ from typing import Any
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment, now
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.outside import Outside
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, open_state
 
 from tests.harness.erlang.clusters import with_warnings
 from tests.harness.etcd import Member
@@ -33,8 +32,8 @@ def heal(
         **options,
     }
     topology = topology_of(params)
-    memory = memory_of(topology, str(nodes[0].directory.parent / "memory"), outside=Outside(clock=clock))
-    return with_warnings(converge(topology, check, 5, memory=memory))
+    memory = open_state(topology, str(nodes[0].directory.parent / "memory"), backend=Backend(clock=clock))
+    return with_warnings(converge(topology, check, 5, state=memory))
 
 
 def refusals(result: dict[str, Any]) -> dict[str, str]:

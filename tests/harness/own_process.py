@@ -24,7 +24,7 @@ _RUN = """
 import functools, importlib, json, os, signal, sys
 HOME = "ansible_collections.selfheal.cluster.plugins.module_utils."
 topology_of = importlib.import_module(HOME + "_config.topology").topology_of
-memory_of = importlib.import_module(HOME + "_state.memory").memory_of
+open_state = importlib.import_module(HOME + "_state.topology_state").open_state
 converge = importlib.import_module(HOME + "_reconcile.runs").converge
 
 params, memory, killed_in = map(json.loads, sys.argv[1:])
@@ -37,7 +37,7 @@ if killed_in:
         os.kill(os.getpid(), signal.SIGKILL)
     setattr(owner, name, change_and_die)
 topology = topology_of(params)
-returned = converge(topology, False, 5, memory=memory_of(topology, memory))
+returned = converge(topology, False, 5, state=open_state(topology, memory))
 json.dump({**returned.values, "warnings": list(returned.warnings)}, sys.stdout)
 """
 _ENDS = 180

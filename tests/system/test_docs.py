@@ -18,7 +18,8 @@ from typing import Any
 import kubernetes_validate
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner import prune, table
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner import other_membership as table
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner import prune
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules import base
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import (
     exclusive,

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.explain import explain
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import write
@@ -50,7 +50,7 @@ def world() -> Iterator[World]:
 
 
 def _told(world: World, node: str) -> dict[str, str]:
-    found = explain(topology(world.listed, world.nodes[0].port), False, node).values["story"]
+    found = inspect(topology(world.listed, world.nodes[0].port), node=node).values["story"]
     told = {line["part"]: line["text"] for line in found["lines"]}
     assert len(told) == len(found["lines"]) <= 13
     assert COOKIE not in json.dumps(told)

@@ -5,19 +5,23 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Iterator, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
+    FAILED,
+    NOT_READY,
+    TERMINATING,
+    Discovery,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.connect import connect_actions
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import Gates
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import not_whole, without_links
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import prune_actions, undesired_members
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import not_whole, without_links
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, Rules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 
 def plan(
@@ -28,12 +32,14 @@ def plan(
     earlier: Sequence[Discovery] = (),
     recently_pruned: frozenset[str] = frozenset(),
     absence: Absence = Absence(),  # noqa: B008 - it is frozen
+    gates: Gates = Gates(),  # noqa: B008 - it is frozen
 ) -> Plan:
-    """The plan that would heal this cluster.
+    """Return the plan that would heal this cluster.
 
     :param earlier: the discoveries directly before this one, oldest first; they can confirm that a node is gone.
-    :param recently_pruned: who was pruned within PRUNED_LATELY; it counts towards ``max_prune``.
-    :param absence: what the looks at the source prove; ``absent_for`` needs them.
+    :param recently_pruned: the nodes pruned within PRUNED_LATELY; they count towards ``max_prune``.
+    :param absence: what the polls of the source prove, and which nodes other topologies claim.
+    :param gates: the conditions that refuse an otherwise valid change.
     :raises ValueError: the discovery failed. Nothing is ever planned from a failed discovery.
     """
     if discovery.status == FAILED:
@@ -42,30 +48,32 @@ def plan(
     members = _relevant(discovery, observation, policy)
     prunes = tuple(prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence))
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
-    connects = connect_actions(discovery, observation, policy, rules, members - leaving)
+    connects = _connect_actions(discovery, observation, policy, rules, members - leaving)
     linked = without_links(connects, observation, rules)
     doubts = (*_doubts(discovery, observation, policy), *not_whole(observation, rules))
-    return Plan((*prunes, *linked), islands(observation.views, members), doubts, rules.stages)
+    actions = tuple(map(gates.check, (*prunes, *linked)))
+    return Plan(actions, islands(observation.views, members), doubts, rules.stages)
 
 
-def paused(plan: Plan, detail: str) -> Plan:
-    """The same plan, of which nothing is done, since somebody wants it so."""
-    return _halted(plan, Obstacle(Reason.PAUSED, detail))
+def _connect_actions(
+    discovery: Discovery, observation: Observation, policy: Policy, rules: Rules, staying: frozenset[str]
+) -> Iterator[Action]:
+    """Decide which nodes belong in the cluster now. The rules decide by which calls they are connected.
 
-
-def unsettled(plan: Plan, detail: str) -> Plan:
-    """The same plan, of which nothing is done, since an earlier change may still be carried out."""
-    return _halted(plan, Obstacle(Reason.UNKNOWN, detail))
-
-
-def _halted(plan: Plan, why: Obstacle) -> Plan:
-    actions = (
-        Action(REFUSE, action.node, why.reason, refused=action.kind, detail=why.detail)
-        if action.kind in (CONNECT, PRUNE)
-        else action
-        for action in plan.actions
-    )
-    return replace(plan, actions=tuple(actions))
+    :param staying: the relevant nodes that this plan does not prune. They can link two nodes into one island.
+    """
+    wanted: set[str] = set()
+    for node in sorted(discovery.nodes, key=lambda node: node.name):
+        view = observation.views.get(node.name)
+        if node.state == TERMINATING or (view and view.stopping):
+            yield Action(KEEP, node.name, Reason.TERMINATING, detail="neither connected nor pruned until it is gone")
+        elif node.state == NOT_READY and not policy.include_not_ready:
+            yield Action(
+                KEEP, node.name, Reason.NOT_READY, detail="never pruned, and not newly connected (include_not_ready)"
+            )
+        else:
+            wanted.add(node.name)
+    yield from rules.additions(discovery, observation, frozenset(wanted), staying)
 
 
 def _doubts(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:

@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy imp
     minutes,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.table import may_not_leave
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import may_not_leave
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 
 _COMES_BACK = "; delete its database before it is started again, or it comes back as a member by itself"
@@ -78,6 +78,12 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
     listed = frozenset().union(*(view.peers for name, view in observation.views.items() if name in discovery.names))
     linked = (name for name, view in observation.views.items() if not view.peers.isdisjoint(discovery.names))
     return listed.union(linked) - discovery.names
+
+
+def prune_candidates(discovery: Discovery, observation: Observation, policy: Policy) -> list[str]:
+    """Return the undesired members that a plan would prune or refuse to prune."""
+    policy = policy.over(discovery)
+    return [name for name in undesired_members(discovery, observation) if not _exempt(name, observation, policy)]
 
 
 def _exempt(name: str, observation: Observation, policy: Policy) -> Optional[Action]:

@@ -16,6 +16,9 @@ from contextvars import ContextVar
 from typing import Callable, Iterable, Iterator, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action, Plan
 
 MAX_LINES = 5000
 MAX_LINE_LENGTH = 1000
@@ -101,6 +104,45 @@ def log_discovery(discovery: Discovery) -> None:
         log.debug("discovered %s%s: %s", node.name, f" at {node.address}" if node.address else "", node.state)
     if discovery.still_running:
         log.debug("the cross-check still lists %s", _names(discovery.still_running))
+
+
+def log_observation(observation: Observation) -> None:
+    if not log.isEnabledFor(logging.DEBUG):
+        return
+    for name, view in sorted(observation.views.items()):
+        down = f"; down: {_names(view.down)}" if view.down else ""
+        log.debug("%s reports peers: %s%s%s", name, _names(view.linked), down, "; stopping" if view.stopping else "")
+    for name, why in sorted(observation.unreachable.items()):
+        log.debug("%s is unreachable: %s", name, why.reason)
+    table = observation.member_table
+    if table:
+        log.debug("member table: leader %s, quorum %d, tolerance %d", table.leader, table.quorum, table.tolerance)
+        for entry in table.entries:
+            log.debug(
+                "member %s (%s): %s, %s", entry.name, entry.id, entry.state, "voter" if entry.voter else "no vote"
+            )
+
+
+def log_plan(plan: Plan) -> None:
+    if not log.isEnabledFor(logging.DEBUG):
+        return
+    for action in plan.actions:
+        log.debug("decision: %s (%s)%s", _describe(action), action.reason, action.detail and f": {action.detail}")
+    for doubt in plan.doubts:
+        log.debug("not whole: %s", doubt)
+    if not plan.actions:
+        log.debug("decision: nothing to do")
+
+
+def log_outcome(action: Action, outcome: Outcome, seconds: float) -> None:
+    """Log the outcome of a driver operation, which came ``seconds`` after the start of its stage."""
+    reason = "" if isinstance(outcome, Done) else f": {outcome.reason}"
+    log.debug("%s: %s after %.3f s%s", _describe(action), type(outcome).__name__.lower(), seconds, reason)
+
+
+def _describe(action: Action) -> str:
+    verb = f"{action.kind} {action.refused} of" if action.refused else action.kind
+    return f"{verb} {action.node}" + (f" on {action.observer}" if action.observer else "")
 
 
 def _names(names: Iterable[str]) -> str:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Any, Callable, Coroutine, Mapping, Optional
+from typing import Any, Coroutine, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundAborted
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source, Topology
@@ -15,8 +15,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace, Retries, wait_until_due
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import check_rounds, run
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import Memory
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import watch
 
 _OVERTIME = 120.0
@@ -24,27 +25,24 @@ _OVERTIME = 120.0
 HEARTBEAT = 300.0
 """Seconds from one sign of life to the next."""
 
-Emit = Callable[[Mapping[str, Any]], None]
-
 
 def keep_whole(
-    topology: Topology, max_rounds: int, full: bool, pace: Pace, emit: Emit, memory: Optional[Memory] = None
+    topology: Topology, max_rounds: int, full: bool, pace: Pace, emit: Emit, state: Optional[TopologyState] = None
 ) -> Returned:
     """Converge repeatedly for ``pace.duration`` seconds.
 
     :param emit: see :class:`History`.
-    :param memory: see :func:`inspect`.
     :returns: the result of ``membership``: the picture of the last run, and the events of all runs.
     :raises OptionError: ``max_rounds`` is less than 1.
     :raises RoundError: the last run was aborted, or the loop was interrupted.
     """
     check_rounds(max_rounds)
-    history = History(topology.name, full, emit, memory.verdict if memory else None)
+    history = History(topology.name, full, emit, state.run_log.verdict if state else None)
 
     def rounds(reconciler: Reconciler) -> Coroutine[Any, Any, None]:
         return Loop(reconciler, history, topology.source, max_rounds, pace).go_on()
 
-    return run(topology, history.record, rounds, lambda: Returned(history.result(), history.warnings), memory)
+    return run(topology, history.record, rounds, lambda: Returned(history.result(), history.warnings), state)
 
 
 class Loop:
@@ -133,7 +131,7 @@ class Loop:
                 raise
             problem = str(error)
         finally:
-            self._history.run_ended(problem, self._reconciler.memory_problems)
+            self._history.run_ended(problem, self._reconciler.state_problems)
 
     def _pause(self) -> float:
         """Seconds until the next run. A failure is retried before the interval is over, soon at first: a node may just

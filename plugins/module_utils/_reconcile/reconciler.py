@@ -1,17 +1,18 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The round (discover, observe, plan, apply, observe again) and the bounded rounds until converged."""
+"""The reconciler. :meth:`Reconciler._reconcile` is the algorithm; the methods below it are its steps, in order."""
 
 from __future__ import annotations
 
-import asyncio
+import logging
+from contextlib import suppress
 from dataclasses import replace
-from typing import Awaitable, Callable, Mapping, Optional, Sequence
+from enum import Enum
+from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import UNSTARTED
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     COMPLETE,
     FAILED,
@@ -21,35 +22,61 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Outcome, Unknown
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Unknown
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
     LONGEST_WAIT,
     pause_until_fresh,
     samples_among,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import paused, plan, unsettled
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.executor import Stages, failed, under_way
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import Gates
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import prune_candidates
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import (
+    log_discovery,
+    log_duration,
+    log_observation,
+    log_plan,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.executor import (
+    Executor,
+    Outcomes,
+    failed,
+    under_way,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import Memory
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
 
-_CONNECTED_IN_VAIN = (
-    "it was connected and lacks links again: some members refuse each other, for example because of different cookies "
-    "or keys"
-)
+log = logging.getLogger(__name__)
+
+
+class Mode(Enum):
+    INSPECT = "inspect"  # plan from one discovery
+    CHECK = "check"  # also confirm, to predict a real run
+    APPLY = "apply"
+
+
+class Snapshot(NamedTuple):
+    """A plan and what it was made from. ``earlier``: the discoveries that confirm ``discovery``."""
+
+    discovery: Discovery
+    earlier: Sequence[Discovery]
+    observation: Observation
+    plan: Plan
 
 
 class Reconciler:
-    """Runs the rounds of one topology, with a driver whose connections stay open, and records what happens.
+    """Runs the rounds of one topology with a driver whose connections stay open, and fills in ``record``.
 
-    ``ttl``: the time to live of the last discovery in seconds, if its source gave one, or less where a prune waits for
-    the end of a cached one. ``memory_problems``: those of the last run.
+    ``ttl``: the TTL of the last discovery in seconds, if the source gave one; less while a prune waits for a cached
+    answer to expire. ``state_problems``: the problems with the state directory in the last run.
 
-    :param ask: asks the source. It takes the number of the attempt, 0 for the first one in a round and more to confirm
-        it, and the seconds to wait before.
-    :param memory: that of the topology's runs; None for one that ends with the reconciler.
+    :param poll: queries the source. It takes the attempt (0 for the first in a round, then the confirmations) and the
+        seconds to wait first.
+    :param state: shared with the topology's other runs; None for a state that ends with the reconciler.
     """
 
     def __init__(
@@ -57,294 +84,277 @@ class Reconciler:
         topology: Topology,
         driver: Driver,
         record: RunRecord,
-        ask: Callable[[int, float], Awaitable[Discovery]],
-        memory: Optional[Memory] = None,
+        poll: Callable[[int, float], Awaitable[Discovery]],
+        state: Optional[TopologyState] = None,
     ) -> None:
         self.driver = driver
         self.record = record
         self.ttl: Optional[float] = None
-        self.memory_problems: Sequence[str] = ()
+        self.state_problems: Sequence[str] = ()
         self._policy = topology.policy
-        self._pause = self._policy.confirmation_interval if self._policy.confirmations > 1 else 0.0
-        source = options_of(topology.source.strategy)
-        if source.has_witness(topology.source.config):
-            # The witness is only asked by a discovery that confirms another one.
+        self._confirmation_interval = self._policy.confirmation_interval if self._policy.confirmations > 1 else 0.0
+        if options_of(topology.source.strategy).has_witness(topology.source.config):
+            # Only a confirming discovery queries the cross-check.
             self._policy = replace(self._policy, confirmations=max(self._policy.confirmations, 2))
         self._warnings = topology.warnings
-        self._ask_source = ask
-        self._memory = memory or Memory(topology)
-        self._stages = Stages(driver, self._memory, _now)
-        self._last_desired: Sequence[Node] = ()
+        self._poll_source = poll
+        self._state = state or TopologyState(topology)
+        self._executor = Executor(driver, self._state)
+        self._nodes: Sequence[Node] = ()  # to observe: those of the last discovery that was not empty
 
     async def inspect(self) -> None:
         try:
-            discovery, observation, todo = await self._read()
-            todo = self._within_claims(todo, discovery, observation, (), reads_only=True)
-            self.record.saw(discovery, observation, todo, self.driver.rules)
+            await self._reconcile(Mode.INSPECT)
         finally:
-            self.record.knows_of_others(self._memory.changes(), self._memory.holder())
-            self._tell_what_is_remembered()
+            self.record.past_changes = self._state.run_log.changes()
+            with suppress(StateError):
+                self.record.lock_holder = self._state.lock.holder()
+            self._report_state()
 
     async def converge(self, check_mode: bool, max_rounds: int) -> None:
         try:
             for number in range(1, max_rounds + 1):
-                goes_on = await self._round(number, check_mode)
-                if not goes_on:
-                    break
+                log.debug("round %d of at most %d", number, max_rounds)
+                self.record.start_round(number)
+                try:
+                    if not await self._reconcile(Mode.CHECK if check_mode else Mode.APPLY):
+                        break
+                finally:
+                    self._state.lock.release()
         finally:
             if not check_mode:
-                self._memory.run_ended(next(iter(self.record.verdicts), None), self.record.members, self.record.events)
-            self._tell_what_is_remembered()
-        self._stages.connected.keep(self.record.outstanding)
-        if self._policy.on_unreachable == "fail" and self.record.unreachable(READY):
+                self._state.run_log.record_run(self.record.verdict, self.record.members, self.record.events.all())
+            self._report_state()
+        self._executor.keep_connects_of(self.record.outstanding)
+        if self._policy.on_unreachable == "fail" and self.record.has_unreachable(READY):
             raise RoundAborted("policy.on_unreachable is 'fail': " + self.record.unreachable_text())
 
-    def _tell_what_is_remembered(self) -> None:
-        self.record.remembers(self._memory.seen(self.record.members))
-        self.memory_problems = self._memory.take_problems()
-        for warning in (*self._warnings, *self.memory_problems):
-            self.record.warn(warning)
+    async def _reconcile(self, mode: Mode) -> bool:
+        """Run one round: discover, observe, plan, confirm, lock, apply, verify.
 
-    async def _round(self, number: int, check_mode: bool) -> bool:
-        """:returns: whether another round may get further."""
-        self.record.begins_round(number)
-        discovery, observation, todo = await self._read()
-        if check_mode or not (todo.stages or _is_unconfirmed(todo) or self._memory.table.has_intent):
-            return await self._go_on(discovery, observation, todo, check_mode)
-        try:
-            with self.record.timed("turn"):
-                holder = await self._memory.take_turn()
-            if holder:
-                self.record.busy(holder)
-                return False
-            if self._memory.is_outdated:
-                discovery, observation, todo = await self._read()
-            if self._memory.table.has_intent:
-                self._memory.table.settle(self._is_settled_in(observation), observation.member_table)
-                todo = self._plan(discovery, observation)
-            return await self._go_on(discovery, observation, todo, check_mode)
-        finally:
-            self._memory.end_turn()
+        Return True if another round may get further. The caller releases the lock.
 
-    async def _read(self) -> tuple[Discovery, Observation, Plan]:
-        self._memory.reads_cluster()
-        discovery = await self._discover()
-        observation = await self._observe(discovery)
-        self.record.came_back(self._memory.back_among(observation.alive - discovery.names))
-        todo = self._plan(discovery, observation)
-        self.record.saw(discovery, observation, todo, self.driver.rules)
-        self._require_an_answer(discovery, observation)
-        return discovery, observation, todo
-
-    async def _go_on(self, discovery: Discovery, observation: Observation, todo: Plan, check_mode: bool) -> bool:
-        """The rest of a round, which changes something unless in check mode.
-
-        :returns: whether another round may get further.
+        :raises RoundAborted: the discovery failed, or no desired node answered.
         """
-        earlier: Sequence[Discovery] = ()
-        if _is_unconfirmed(todo):
-            discovery, earlier = await self._confirm(discovery)
-            observation = await self._settled(discovery)
-            todo = self._plan(discovery, observation, earlier)
-        todo = self._without_repetitions(self._within_claims(todo, discovery, observation, earlier))
-        self.record.saw(discovery, observation, todo, self.driver.rules)
-        if check_mode:
-            self.record.predicts(todo)
-            if todo.stages and self.driver.preparation:
-                self.record.warn(f"a run that changes something would first {self.driver.preparation}")
-            return False
-        if not todo.stages:
-            return False
-        outcomes = await self._stages.carry_out(todo, discovery.nodes, self.record, lambda: self._look_at(discovery))
-        observation = await self._settle_after(discovery, earlier, outcomes)
-        self._memory.saw(observation)  # whoever joins under the name of a node that left is another one
-        self._remember_added(observation, outcomes)
-        after = self._without_repetitions(self._plan(discovery, observation, earlier))
-        self.record.saw(discovery, observation, after, self.driver.rules)
-        return _may_get_further(after, outcomes)
+        while True:
+            discovery = await self._discover()
+            observation = await self._observe(discovery)
+            draft = self._plan(discovery, (), observation)
+            if not _is_settled(draft.plan):
+                draft = self._plan(discovery, (), await self._settle(discovery, ()))
+            self._record_first_draft(draft)
+            had_work = _has_work(draft.plan)
 
-    def _remember_added(self, observation: Observation, outcomes: Mapping[Action, Outcome]) -> None:
-        table = observation.member_table
-        if table:
-            unstarted = {entry.id: entry.name for entry in table.entries if entry.state == UNSTARTED}
-            waiting = under_way(outcomes)
-            self._memory.table.added(
-                {number for number, name in unstarted.items() if name in waiting},
-                unstarted.keys(),
-                is_over=bool(outcomes) and not _has_unknown(outcomes),
-            )
+            # One discovery does not prove that a member is gone.
+            if mode is not Mode.INSPECT and _is_unconfirmed(draft.plan):
+                discovery, earlier = await self._confirm(discovery)
+                draft = self._plan(discovery, earlier, await self._settle(discovery, earlier))
+
+            # A round with nothing to change waits for no other run.
+            may_change = mode is Mode.APPLY and bool(draft.plan.stages or self._state.table.has_intent)
+            if may_change and not await self._lock():
+                return False
+            if not (may_change and self._state.lock.was_contended):
+                break
+            log.debug("another run may have changed the cluster, so it is read again under the lock")
+
+        # The final plan has the inputs that other runs change, so it is made under the lock.
+        if may_change:
+            self._state.table.resolve_intent(self._is_settled_in(draft.observation), draft.observation.member_table)
+        self._read_claims(draft, exact=may_change or (mode is Mode.CHECK and bool(draft.plan.prunes)))
+        final = self._decide(draft.discovery, draft.earlier, draft.observation)
+        if mode is Mode.CHECK:
+            self.record.predict(final.plan, self.driver.preparation)
+        if not (may_change and final.plan.stages):
+            # A resolved intent or a released claim can reveal work that the draft did not have.
+            return mode is Mode.APPLY and _has_work(final.plan) and not had_work
+
+        outcomes = await self._executor.apply(
+            final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
+        )
+        remaining = await self._verify(final, outcomes)
+        return _may_get_further(remaining, outcomes)
 
     async def _discover(self) -> Discovery:
+        self._state.store.retry_file()
+        self._state.lock.mark()
         with self.record.timed("discover"):
-            discovery = await self._look(0, 0.0)
+            discovery = await self._poll(0, 0.0)
         if discovery.status == FAILED:
-            self.record.discovery_failed(discovery)
+            self.record.discovery = discovery
             raise RoundAborted(f"discovery failed, {self.record.changed_clause}: {'; '.join(discovery.reasons)}")
         self.ttl = discovery.ttl
-        self._last_desired = discovery.nodes or self._last_desired
+        self._nodes = discovery.nodes or self._nodes
         return discovery
 
-    async def _look(self, attempt: int, pause: float) -> Discovery:
-        discovery = await self._ask_source(attempt, pause)
-        self._memory.caches.saw(discovery.answers)
-        self._memory.look(discovery, attempt)
+    async def _poll(self, attempt: int, delay: float) -> Discovery:
+        with log_duration(f"confirming discovery {attempt}, with a delay of {delay:g} s," if attempt else "discover"):
+            discovery = await self._poll_source(attempt, delay)
+        log_discovery(discovery)
+        self._state.absence.record_discovery(discovery, attempt)
         return discovery
-
-    async def _confirm(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
-        """Ask until there are as many complete discoveries in a row as the policy demands. An answer that may come from
-        a cache does not count, but the nodes in it still count as listed.
-
-        :returns: the discovery to plan from, and those before it. It is the first one alone if a later one was not
-            complete or all came from a cache; it is the union of all, as a partial one, if they are samples.
-        """
-        discoveries, counted = [first], [first]
-        pause, waited, caches = self._pause, 0.0, self._memory.caches
-        with self.record.timed("confirm"):
-            while len(counted) < self._policy.confirmations:
-                latest = await self._look(len(discoveries), pause)
-                if latest.status != COMPLETE:
-                    self.record.warn(f"not confirmed, so nothing is pruned: {'; '.join(latest.reasons)}")
-                    return first, ()
-                discoveries.append(latest)
-                if caches.confirms(latest.answers, counted[-1].answers):
-                    counted.append(latest)
-                    pause, waited = self._pause, 0.0
-                    continue
-                pause = pause_until_fresh(latest, counted[-1])
-                waited += pause
-                if waited > LONGEST_WAIT:
-                    # A run that follows the time to live begins while it can wait for the end of the copy.
-                    self.ttl = max(pause, LONGEST_WAIT) - LONGEST_WAIT / 2
-                    self.record.warn(f"not confirmed, so nothing is pruned: {caches.doubt(latest.answers)}")
-                    return first, ()
-        samples = samples_among(discoveries)
-        if samples:
-            return samples, ()
-        return discoveries[-1], tuple(discoveries[:-1])
 
     async def _observe(self, discovery: Discovery) -> Observation:
-        """Read the views. If links are missing inside an island, let the mesh complete itself, and read them again."""
-        observation = await self._look_at(discovery)
-        self._memory.saw(observation)
-        if _is_settled(self._plan(discovery, observation)):
-            return observation
-        return await self._settled(discovery)
+        observation = await self._read_views(discovery)
+        self._state.absence.record_members(observation)
+        return observation
 
-    async def _look_at(self, discovery: Discovery) -> Observation:
-        with self.record.timed("observe"):
-            observation = await self.driver.observe(self._witnesses(discovery), self._policy.over(discovery).in_scope)
+    async def _read_views(self, discovery: Discovery) -> Observation:
+        in_scope = self._policy.over(discovery).in_scope
+        with self.record.timed("observe"), log_duration("observe"):
+            observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
+        log_observation(observation)
         if observation.member_table:
-            self._memory.table.saw(observation.member_table, discovery.names)
-        return observation.with_ours(self._memory.table.ours)
+            self._state.table.record_identities(observation.member_table, discovery.names)
+        return observation.with_ours(self._state.table.ours)
 
-    async def _settled(self, discovery: Discovery) -> Observation:
-        return await self._wait_until(discovery, lambda seen: _is_settled(self._plan(discovery, seen)))
-
-    async def _wait_until(self, discovery: Discovery, done: Callable[[Observation], bool]) -> Observation:
-        with self.record.timed("settle"):
-            return await self.driver.settle(self._witnesses(discovery), self._policy.over(discovery).in_scope, done)
-
-    def _witnesses(self, discovery: Discovery) -> Sequence[Node]:
-        """The nodes to observe: the desired ones, or those of an earlier round if the discovery is empty."""
-        return discovery.nodes or self._last_desired
-
-    async def _settle_after(
-        self, discovery: Discovery, earlier: Sequence[Discovery], outcomes: Mapping[Action, Outcome]
-    ) -> Observation:
-        """Let the mesh complete itself, without waiting for what failed or takes longer."""
-        waits_not_for = failed(outcomes) | under_way(outcomes)
-
-        def done(seen: Observation) -> bool:
-            after = self._plan(discovery, seen, earlier)
-            return _is_settled(after) and all(action.node in waits_not_for for action in after.connects)
-
-        return await self._wait_until(discovery, done)
-
-    def _within_claims(
-        self,
-        todo: Plan,
-        discovery: Discovery,
-        observation: Observation,
-        earlier: Sequence[Discovery],
-        reads_only: bool = False,
-    ) -> Plan:
-        """The plan without the prunes of nodes that another topology of the same cluster lists.
-
-        :param reads_only: whether nothing of the plan is carried out. Then, and if the plan prunes nothing, a recent
-            index of the claims may stand in for the state files of all topologies.
-        """
-        known = self._memory.table.known
-        pruned = (action.node for action in todo.actions if PRUNE in (action.kind, action.refused))
-        going = {observation.listed_as(name, known) for name in pruned}
-        if (reads_only or not todo.prunes) and not self._memory.may_be_claimed(going):
-            going = set()
-        if not self._memory.look_for_claims(going, observation.members):
-            return todo
-        return self._plan(discovery, observation, earlier)
-
-    def _plan(self, discovery: Discovery, observation: Observation, earlier: Sequence[Discovery] = ()) -> Plan:
-        todo = plan(
-            discovery,
-            observation.with_ours(self._memory.table.ours),
-            self._policy,
-            self.driver.rules,
-            earlier,
-            self._memory.pruned_lately,
-            self._memory.absence,
+    def _plan(
+        self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation, is_final: bool = False
+    ) -> Snapshot:
+        """Call the planner. A draft ignores repeated connects, because it decides what is worth waiting for."""
+        state = self._state
+        observation = observation.with_ours(state.table.ours)
+        gates = Gates(
+            paused=state.pause.reason(),
+            pending_change=state.table.pending_change(self._is_settled_in(observation)),
+            recent_connects=self._executor.recent_connects() if is_final else {},
         )
-        why = self._memory.paused
-        if why:
-            return paused(todo, why)
-        why = self._memory.table.unsettled(self._is_settled_in(observation))
-        return unsettled(todo, why) if why else todo
+        pruned, absence = state.prune_budget.spent(), state.absence.evidence(state.claims.found)
+        planned = plan(discovery, observation, self._policy, self.driver.rules, earlier, pruned, absence, gates)
+        return Snapshot(discovery, earlier, observation, planned)
 
     def _is_settled_in(self, observation: Observation) -> Callable[[str], bool]:
-        return lambda asked: self.driver.rules.is_settled(asked, observation)
+        return lambda member: self.driver.rules.is_settled(member, observation)
 
-    def _without_repetitions(self, todo: Plan) -> Plan:
-        """Refuse connects that did not last. A node that was connected and is out again may have been restarted, so it
-        gets a second try; a node that had to leave first gets none. After that some peer refuses it, and each try would
-        cost the others their links to it."""
-        actions = (
-            action._replace(
-                kind=REFUSE, refused=CONNECT, reason=Reason.UNSTEADY, observer=None, detail=_CONNECTED_IN_VAIN
-            )
-            if action.kind == CONNECT and self._stages.connected.times(action.node) >= (1 if action.rejoin else 2)
-            else action
-            for action in todo.actions
-        )
-        return replace(todo, actions=tuple(actions))
+    async def _settle(
+        self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[Plan], bool] = lambda _plan: True
+    ) -> Observation:
+        """Observe until the mesh has completed itself and ``until`` holds, or the driver's time limit is reached."""
 
-    def _require_an_answer(self, discovery: Discovery, observation: Observation) -> None:
+        def is_done(observation: Observation) -> bool:
+            draft = self._plan(discovery, earlier, observation).plan
+            return _is_settled(draft) and until(draft)
+
+        in_scope = self._policy.over(discovery).in_scope
+        with self.record.timed("settle"), log_duration("settle"):
+            observation = await self.driver.settle(discovery.nodes or self._nodes, in_scope, is_done)
+        log_observation(observation)
+        return observation
+
+    def _record_first_draft(self, draft: Snapshot) -> None:
+        discovery, _earlier, observation, planned = draft
+        self.record.came_back(self._state.run_log.departures(observation.alive - discovery.names))
+        self.record.saw(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.views:
             raise RoundAborted(
                 f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.changed_clause}: "
                 + self.record.unreachable_text()
             )
 
+    async def _confirm(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
+        """Poll until there are ``policy.confirmations`` complete discoveries in a row.
 
-def _now() -> float:
-    return asyncio.get_running_loop().time()
+        An answer that may come from a cache does not count, but its nodes still count as listed.
+
+        :returns: the discovery to plan from, and those before it. That is ``first`` alone if a later one is not
+            complete or all came from a cache, and the partial union of all if the source gives partial answers.
+        """
+        discoveries, counted = [first], [first]
+        delay, waited, caches = self._confirmation_interval, 0.0, self._state.absence.caches
+        with self.record.timed("confirm"):
+            while len(counted) < self._policy.confirmations:
+                latest = await self._poll(len(discoveries), delay)
+                if latest.status != COMPLETE:
+                    self.record.warn(f"not confirmed, so nothing is pruned: {'; '.join(latest.reasons)}")
+                    return first, ()
+                discoveries.append(latest)
+                if caches.confirms(latest.answers, counted[-1].answers):
+                    counted.append(latest)
+                    delay, waited = self._confirmation_interval, 0.0
+                    continue
+                log.debug("this discovery may come from a cache, so it confirms nothing")
+                delay = pause_until_fresh(latest, counted[-1])
+                waited += delay
+                if waited > LONGEST_WAIT:
+                    # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
+                    self.ttl = max(delay, LONGEST_WAIT) - LONGEST_WAIT / 2
+                    self.record.warn(f"not confirmed, so nothing is pruned: {caches.doubt(latest.answers)}")
+                    return first, ()
+        union = samples_among(discoveries)
+        return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
+
+    async def _lock(self) -> bool:
+        """Acquire the cluster lock. Return False if another run holds it for longer than ``lock_timeout``."""
+        holder = None
+        try:
+            with self.record.timed("turn"), log_duration("lock"):
+                holder = await self._state.lock.acquire(self._state.lock_timeout)
+        except StateError as error:
+            self._state.warn(f"{error}; two runs may change this cluster at the same time")
+        if holder:
+            log.debug("decision: change nothing, the lock is held by %s", holder)
+            self.record.lock_holder = holder
+        return not holder
+
+    def _read_claims(self, draft: Snapshot, exact: bool) -> None:
+        candidates = prune_candidates(draft.discovery, draft.observation, self._policy)
+        names = {draft.observation.listed_as(name, self._state.table.known) for name in candidates}
+        self._state.claims.refresh(names, draft.observation.members, exact)
+
+    def _decide(self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation) -> Snapshot:
+        """Make a final plan, and record and log it."""
+        final = self._plan(discovery, earlier, observation, is_final=True)
+        self.record.saw(discovery, final.observation, final.plan, self.driver.rules)
+        log_plan(final.plan)
+        return final
+
+    async def _verify(self, applied: Snapshot, outcomes: Outcomes) -> Plan:
+        """Wait until the members show the changes, except failed and pending ones. Return what remains to be done."""
+        discovery, earlier = applied.discovery, applied.earlier
+        pending = under_way(outcomes)
+        not_awaited = failed(outcomes) | pending
+        observation = await self._settle(
+            discovery, earlier, lambda draft: all(action.node in not_awaited for action in draft.connects)
+        )
+        self._state.absence.record_members(observation)  # a node that joins under a removed member's name is new
+        if observation.member_table:
+            is_over = bool(outcomes) and not _has_unknown(outcomes)
+            self._state.table.record_added(observation.member_table, lambda entry: entry.name in pending, is_over)
+        return self._decide(discovery, earlier, observation).plan
+
+    def _report_state(self) -> None:
+        self.record.state_summary = self._state.summary(self.record.members)
+        self.state_problems = self._state.take_problems()
+        for warning in (*self._warnings, *self.state_problems):
+            self.record.warn(warning)
+        if log.isEnabledFor(logging.DEBUG):
+            log.debug("verdict: %s", self.record.verdict or "none")
 
 
-def _may_get_further(after: Plan, outcomes: Mapping[Action, Outcome]) -> bool:
-    """Whether another round may. What is pending is planned again, and after an unknown outcome nothing is changed."""
-    if _has_unknown(outcomes):
-        return False
-    dead_ends = failed(outcomes)
-    left = (action for action in (*after.prunes, *after.connects) if action.node not in dead_ends)
-    return any(left) or _is_unconfirmed(after)
+def _is_settled(draft: Plan) -> bool:
+    """Return True if waiting cannot improve the plan: no link is missing inside an island, and all members agree.
+
+    Separate islands do not count, because time alone does not join them.
+    """
+    return not any(action.rejoin or action.reason in (Reason.UNSTEADY, Reason.PARTITIONED) for action in draft.actions)
 
 
-def _has_unknown(outcomes: Mapping[Action, Outcome]) -> bool:
+def _is_unconfirmed(planned: Plan) -> bool:
+    return any(action.reason == Reason.UNCONFIRMED for action in planned.refusals)
+
+
+def _has_work(planned: Plan) -> bool:
+    return bool(planned.connects or planned.prunes) or _is_unconfirmed(planned)
+
+
+def _has_unknown(outcomes: Outcomes) -> bool:
     return any(isinstance(outcome, Unknown) for outcome in outcomes.values())
 
 
-def _is_unconfirmed(seen: Plan) -> bool:
-    return any(action.reason == Reason.UNCONFIRMED for action in seen.refusals)
-
-
-def _is_settled(seen: Plan) -> bool:
-    """Whether waiting cannot improve the plan: no links are missing inside an island, and all members agree. Separate
-    islands don't count, since time alone does not join them."""
-    return not any(action.rejoin or action.reason in (Reason.UNSTEADY, Reason.PARTITIONED) for action in seen.actions)
+def _may_get_further(remaining: Plan, outcomes: Outcomes) -> bool:
+    """A pending action is planned again, a failed one is not, and after an unknown outcome nothing is changed."""
+    if _has_unknown(outcomes):
+        return False
+    dead_ends = failed(outcomes)
+    changes = (*remaining.prunes, *remaining.connects)
+    return any(action.node not in dead_ends for action in changes) or _is_unconfirmed(remaining)

@@ -6,35 +6,75 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Callable, Coroutine, Optional
+from typing import Any, Callable, Collection, Coroutine, Mapping, Optional
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import BUSY, fail_on_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import addresses_of, literal
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     OptionError,
     RoundAborted,
     RoundError,
+    UnreachableError,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned, Story
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.signals import interruptible
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_explanation import (
+    Sight,
+    nodes_meant,
+    story,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import Earlier, RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.waiting import Tell
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import Memory
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
+_RESOLVER_TIMEOUT = 2.0
+"""Seconds. The driver has resolved the same name just before."""
 
-def inspect(topology: Topology, full: bool = False, memory: Optional[Memory] = None) -> Returned:
-    """Discover, observe and plan, without changes and without waiting for confirmations.
 
-    :param memory: that of the topology's runs; None to know nothing of them.
-    :returns: the result of ``membership_info``.
+def inspect(
+    topology: Topology, full: bool = False, state: Optional[TopologyState] = None, node: Optional[str] = None
+) -> Returned:
+    """Discover, observe and plan, without changes or confirmations. Return the result of ``membership_info``.
+
+    :param node: the node to explain in the result key ``story``: its name, host or address, or its name in the source.
     :raises RoundError: discovery failed, or no desired node answered.
     """
     record = RunRecord(topology.name, full)
-    return run(topology, record, Reconciler.inspect, lambda: Returned(record.inspected(), record.warnings), memory)
+    explanation: dict[str, Story] = {}
+
+    async def work(reconciler: Reconciler) -> None:
+        try:
+            await reconciler.inspect()
+        finally:
+            plan = record.feasible_plan if node else None
+            if node and plan and record.discovery:
+                phases = reconciler.driver.phases
+                sight = Sight(topology.source.strategy, phases, record.discovery, record.observation, plan)
+                explanation["story"] = story(node, sight, await _resolve(node, sight))
+
+    return run(topology, record, work, lambda: Returned({**record.inspected(), **explanation}, record.warnings), state)
+
+
+async def _resolve(node: str, sight: Sight) -> Mapping[str, str]:
+    """Return the addresses of the node, if the source gives a host name for it."""
+    names = nodes_meant(node, sight.discovery, sight.observation)
+    if len(names) != 1:
+        return {}
+    name = names[0]
+    host = next((one.address for one in sight.discovery.nodes if one.name == name), None) or name.partition("@")[2]
+    if not host or literal(host):
+        return {}
+    try:
+        found = await addresses_of(host, asyncio.get_running_loop().time() + _RESOLVER_TIMEOUT, UnreachableError)
+    except UnreachableError:
+        return {name: "unknown to the resolver here"}
+    return {name: ", ".join(dict.fromkeys(address.ip for address in found))}
 
 
 def converge(
@@ -42,28 +82,46 @@ def converge(
     check_mode: bool,
     max_rounds: int,
     full: bool = False,
-    memory: Optional[Memory] = None,
-    tell: Optional[Tell] = None,
+    state: Optional[TopologyState] = None,
+    emit: Optional[Emit] = None,
 ) -> Returned:
-    """Run rounds until the cluster is whole, nothing more can be done, or ``max_rounds`` are over.
+    """Run rounds until the cluster is whole, nothing more can be done, or ``max_rounds`` is reached.
 
-    :param memory: see :func:`inspect`.
-    :param tell: takes an event where the run waits for long.
+    :param emit: receives an event when the run has been waiting for a long time.
     :returns: the result of ``membership``.
     :raises OptionError: ``max_rounds`` is less than 1.
     :raises RoundError: discovery failed, no desired node answered, the run was interrupted, or a node is unreachable
         and ``on_unreachable`` is ``fail``.
     """
     check_rounds(max_rounds)
-    earlier = Earlier(verdict=memory.verdict if memory else None)
-    record = RunRecord(topology.name, full, check_mode, earlier, tell)
+    record = RunRecord(topology.name, full, check_mode, Earlier(verdict=state.run_log.verdict if state else None), emit)
     return run(
         topology,
         record,
         lambda reconciler: reconciler.converge(check_mode, max_rounds),
         lambda: Returned(record.done(), record.warnings),
-        memory,
+        state,
     )
+
+
+def failing_on(words: Collection[str], run: Callable[[], Returned]) -> Returned:
+    """Run, and apply the option ``fail_on``.
+
+    :raises OptionError: a word is neither a verdict nor ``busy``. Nothing was run.
+    :raises RoundError: a word applies at the end. The error has the whole result, with these words in ``failed_on``.
+    """
+    words = fail_on_of(words)
+    returned = run()
+    found = [word for word in returned.values["verdict_reasons"] if word in words]
+    if BUSY in words and returned.values.get("busy"):
+        problem = f"fail_on: {returned.values['busy']}"
+        raise RoundError(problem, {**returned.values, "failed_on": [*found, BUSY]}, returned.warnings)
+    if found:
+        problem = f"fail_on: the verdict is {returned.values['verdict']}"
+        if returned.values["verdict"] not in found:
+            problem += f", and {' and '.join(found)} holds too"
+        raise RoundError(problem, {**returned.values, "failed_on": found}, returned.warnings)
+    return returned
 
 
 def check_rounds(max_rounds: int) -> None:
@@ -79,7 +137,7 @@ def run(
     record: RunRecord,
     rounds: Callable[[Reconciler], Coroutine[Any, Any, None]],
     result: Callable[[], Returned],
-    memory: Optional[Memory],
+    state: Optional[TopologyState],
 ) -> Returned:
     """Run the rounds with the topology's own source and driver, and close the driver's connections at the end.
 
@@ -88,8 +146,8 @@ def run(
     :raises RoundError: see :func:`run_to_result`; SIGTERM, SIGINT and SIGHUP interrupt the run.
     """
 
-    async def ask(attempt: int, pause: float) -> Discovery:
-        await asyncio.sleep(pause)
+    async def poll(attempt: int, delay: float) -> Discovery:
+        await asyncio.sleep(delay)
         return await to_thread(lambda: discover(topology.source, attempt))
 
     async def main() -> None:
@@ -100,7 +158,7 @@ def run(
         finally:
             await reconciler.driver.close()
 
-    reconciler = Reconciler(topology, driver_for(topology), record, ask, memory)
+    reconciler = Reconciler(topology, driver_for(topology), record, poll, state)
     return run_to_result(main, result)
 
 

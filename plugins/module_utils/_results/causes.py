@@ -47,4 +47,4 @@ def _without_itself(problem: str, name: str) -> str:
     host = name.partition("@")[2]
     text = problem.replace(name, _ITS_OWN)
     text = text.replace(host, _ITS_OWN) if host else text
-    return _PLACE.sub("", text).removeprefix(f"{_ITS_OWN} ")
+    return re.sub(f"^{_ITS_OWN} ", "", _PLACE.sub("", text))

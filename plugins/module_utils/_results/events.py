@@ -8,26 +8,29 @@ So a node has at most one event of each type, over all rounds and observers, and
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import Iterator, Mapping, Optional, Sequence
+import time
+from typing import Callable, Iterator, Mapping, Optional, Sequence, cast
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Pending
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import RunEvent
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import RunEvent, TimedEvent
 
 Islands = Sequence[Sequence[str]]
+Emit = Callable[[TimedEvent], None]
 
 
-@dataclass(frozen=True)
-class MemberEvent:
-    """One of ``joined``, ``added``, ``left``, ``came_back``, ``connect_failed``, ``prune_refused``, and in a
-    loop ``lost`` and ``back``."""
+def run_event(event: str, node: Optional[str], reason: str, observer: Optional[str] = None) -> RunEvent:
+    return {"event": event, "node": node, "reason": reason, "observer": observer}
 
-    event: str
-    node: str
-    reason: str
-    observer: Optional[str] = None
+
+def with_time(event: RunEvent) -> TimedEvent:
+    return cast(TimedEvent, {"time": utc_now(), **event})
+
+
+def utc_now() -> str:
+    """Return the time as results and events show it: ISO 8601, in UTC, to the second."""
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
 
 
 class Events:
@@ -102,40 +105,37 @@ class Events:
         )
 
     def all(self) -> list[RunEvent]:
-        """Each as a dict with ``event``, ``node``, ``reason`` and ``observer``; those of one kind by name."""
-        return [
-            {"event": event.event, "node": event.node, "reason": event.reason, "observer": event.observer}
-            for event in (*self._joins(), *self._additions(), *self._leaves(), *self._failures(), *self._refusals())
-        ]
+        """Return the events, grouped by type and sorted by node."""
+        return [*self._joins(), *self._additions(), *self._leaves(), *self._failures(), *self._refusals()]
 
-    def _joins(self) -> Iterator[MemberEvent]:
+    def _joins(self) -> Iterator[RunEvent]:
         beginnings = [islands for islands in (self._first, self._before) if islands is not None]
         new = frozenset().union(*(joined(islands, self._plan.islands) for islands in beginnings))
         for node in sorted(new & self._desired):
             action = self._connected.get(node)
-            yield MemberEvent("joined", node, "it is in the largest island now", action.observer if action else None)
+            yield run_event("joined", node, "it is in the largest island now", action.observer if action else None)
 
-    def _additions(self) -> Iterator[MemberEvent]:
-        joins = {event.node for event in self._joins()}
+    def _additions(self) -> Iterator[RunEvent]:
+        joins = {event["node"] for event in self._joins()}
         for node, (action, progress) in sorted(self._added.items()):
             if node not in joins and node not in self._pruned:
-                yield MemberEvent("added", node, progress, action.observer)
+                yield run_event("added", node, progress, action.observer)
 
-    def _leaves(self) -> Iterator[MemberEvent]:
+    def _leaves(self) -> Iterator[RunEvent]:
         for node in sorted(self._left):
             event = "came_back" if node in self.returned else "left"
             detail = self.returned.get(node, self._pruned[node].detail)
-            yield MemberEvent(event, node, detail, self._pruned[node].observer)
+            yield run_event(event, node, detail, self._pruned[node].observer)
 
-    def _failures(self) -> Iterator[MemberEvent]:
+    def _failures(self) -> Iterator[RunEvent]:
         for node, (action, problem) in sorted(self._failed.items()):
             if any(_is_same_link(action, other) for other in self._plan.actions):
-                yield MemberEvent("connect_failed", node, problem, action.observer)
+                yield run_event("connect_failed", node, problem, action.observer)
 
-    def _refusals(self) -> Iterator[MemberEvent]:
+    def _refusals(self) -> Iterator[RunEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             if action.refused == PRUNE:
-                yield MemberEvent("prune_refused", action.node, action.reason.value)
+                yield run_event("prune_refused", action.node, action.reason.value)
 
 
 def joined(before: Islands, after: Islands) -> frozenset[str]:

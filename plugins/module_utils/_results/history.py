@@ -7,8 +7,15 @@ from __future__ import annotations
 
 import time
 from collections import deque
-from typing import Any, Callable, Mapping, Optional, Sequence, Tuple, cast
+from typing import Iterator, Optional, Sequence, Tuple
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
+    COMPLETE,
+    FAILED,
+    TERMINATING,
+    Discovery,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import (
@@ -18,11 +25,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
     Step,
     TimedEvent,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.presence import Presence
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.recently import Recently
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import COME_AND_GO, Earlier, RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.steps import MOST_KEPT
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit, run_event, with_time
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import (
+    COME_AND_GO,
+    MOST_KEPT,
+    Earlier,
+    RunRecord,
+)
 
 _EMITTED_AGAIN_AFTER = 3600.0
 """Seconds after which such a refusal is emitted again."""
@@ -40,9 +49,7 @@ class History:
     :param verdict: that of the run before, if it is known.
     """
 
-    def __init__(
-        self, topology: str, full: bool, emit: Callable[[Mapping[str, Any]], None], verdict: Optional[str] = None
-    ) -> None:
+    def __init__(self, topology: str, full: bool, emit: Emit, verdict: Optional[str] = None) -> None:
         self.record = RunRecord(topology, full, earlier=Earlier(verdict=verdict))
         self._topology = topology
         self._full = full
@@ -54,9 +61,9 @@ class History:
         self._events: deque[TimedEvent] = deque(maxlen=MOST_KEPT)
         self._outstanding: frozenset[_Key] = frozenset()
         self._presence = Presence()
-        self._lately_emitted = Recently(_EMITTED_AGAIN_AFTER, time.monotonic)
+        self._emitted_at: dict[Optional[str], float] = {}
         self.problem: Optional[str] = None
-        self._memory_problems: Sequence[str] = ()
+        self._state_problems: Sequence[str] = ()
         self._number_of = {CONNECT: 0, PRUNE: 0}
         self._rounds = 0
         self._timings: dict[str, float] = {}
@@ -68,13 +75,13 @@ class History:
         self.record = RunRecord(self._topology, self._full, earlier=self.record.left)
         return self.record
 
-    def run_ended(self, problem: Optional[str], memory_problems: Sequence[str] = ()) -> None:
+    def run_ended(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
         """
         :param problem: why the run was aborted, if it was.
         """
         done = self.record.done()
         # A run that was interrupted before its first discovery must not replace the picture of the one before it.
-        if self.record.has_asked or not self._last:
+        if self.record.discovery or not self._last:
             self._last, self._last_warnings = done, self.record.warnings
         self._rounds += done["rounds"]
         for phase, seconds in done["timings"].items():
@@ -86,19 +93,19 @@ class History:
         self._steps.extend(done["steps"])
         self._number_of[CONNECT] += len(done["connected"])
         self._number_of[PRUNE] += len(done["pruned"])
-        for change in self._presence.changes(*self.record.seen):
-            self._add_event(change.event, change.node, change.reason, change.observer)
+        for event in self._presence.changes(self.record.discovery, self.record.observation):
+            self._add_event(event)
         self._emit_news(done["events"])
-        self._emit_memory(memory_problems)
+        self._emit_state_problems(state_problems)
         self._emit_problem(problem)
 
     def note(self, text: str) -> None:
         """Add a message of the watch."""
-        self._add_event("watch", None, text, None)
+        self._add_event(run_event("watch", None, text))
 
     def say(self, event: str, text: str) -> None:
         """Emit a line about the loop itself. The result does not keep it: there it would take the place of events."""
-        self._emit(_timed(event, None, text, None))
+        self._emit(with_time(run_event(event, None, text)))
 
     @property
     def state(self) -> str:
@@ -145,43 +152,66 @@ class History:
         )
         for event in events:
             if (event["event"], event["node"], event["reason"]) not in self._outstanding and self._is_news(event):
-                self._add_event(**event)
+                self._add_event(event)
         self._outstanding = lasting
 
-    def _is_news(self, event: Mapping[str, Any]) -> bool:
+    def _is_news(self, event: RunEvent) -> bool:
         if event["reason"] not in COME_AND_GO:
             return True
         # A source of samples concerns all its nodes, so this is emitted once for all of them.
         about = event["node"] if event["reason"] != Reason.SAMPLES else event["reason"]
-        is_news = not self._lately_emitted.times(about)
-        if is_news:
-            self._lately_emitted.add([about])
-        return is_news
+        now = time.monotonic()
+        self._emitted_at = {key: at for key, at in self._emitted_at.items() if at > now - _EMITTED_AGAIN_AFTER}
+        if about in self._emitted_at:
+            return False
+        self._emitted_at[about] = now
+        return True
 
-    def _emit_memory(self, problems: Sequence[str]) -> None:
+    def _emit_state_problems(self, problems: Sequence[str]) -> None:
         for problem in problems:
-            if problem not in self._memory_problems:
-                self._add_event("memory", None, problem, None)
-        if self._memory_problems and not problems:
-            self._add_event("memory", None, "it can be used again", None)
-        self._memory_problems = problems
+            if problem not in self._state_problems:
+                self._add_event(run_event("memory", None, problem))
+        if self._state_problems and not problems:
+            self._add_event(run_event("memory", None, "it can be used again"))
+        self._state_problems = problems
 
     def _emit_problem(self, problem: Optional[str]) -> None:
         if problem and problem != self.problem:
-            self._add_event("round_failed", None, problem, None)
+            self._add_event(run_event("round_failed", None, problem))
         elif self.problem and not problem:
-            self._add_event("recovered", None, "the rounds continue", None)
+            self._add_event(run_event("recovered", None, "the rounds continue"))
         self.problem = problem
 
-    def _add_event(self, event: str, node: Optional[str], reason: str, observer: Optional[str], **details: str) -> None:
-        added = _timed(event, node, reason, observer, **details)
-        self._events.append(added)
-        self._emit(added)
+    def _add_event(self, event: RunEvent) -> None:
+        self._events.append(with_time(event))
+        self._emit(self._events[-1])
 
 
-def _timed(event: str, node: Optional[str], reason: str, observer: Optional[str], **details: str) -> TimedEvent:
+class Presence:
+    """Detects the nodes that stop answering from one run to the next, and those that answer again.
+
+    A node that is terminating or no longer listed may go without a word. While no node answers, nothing is known of any
+    of them: the fault may be on this side.
     """
-    :param details: further keys, of ``verdict_changed``.
-    """
-    timed: TimedEvent = {"time": utc_now(), "event": event, "node": node, "reason": reason, "observer": observer}
-    return cast(TimedEvent, {**timed, **details})
+
+    def __init__(self) -> None:
+        self._answered: frozenset[str] = frozenset()
+        self._lost: frozenset[str] = frozenset()
+
+    def changes(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
+        """``lost`` for each node that answered before and does not now, ``back`` for each that was lost and does."""
+        answering = frozenset(observation.views)
+        if not discovery or discovery.status == FAILED or not answering:
+            return
+        expected = frozenset(node.name for node in discovery.nodes if node.state != TERMINATING)
+        back = self._lost & answering
+        lost = (self._answered & expected & observation.unreachable.keys()) - self._lost
+        self._answered |= answering
+        self._lost = (self._lost | lost) - back
+        if discovery.status == COMPLETE:
+            self._answered &= discovery.names
+            self._lost &= discovery.names
+        for node in sorted(lost):
+            yield run_event("lost", node, f"it no longer answers: {observation.unreachable[node].reason}")
+        for node in sorted(back):
+            yield run_event("back", node, "it answers again")

@@ -5,16 +5,24 @@
 
 from __future__ import annotations
 
+import logging
 import time
 from collections import deque
 from contextlib import contextmanager
-from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
+from dataclasses import replace
+from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Pending
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, PRUNE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
+    Done,
+    Failed,
+    Outcome,
+    Pending,
+    Unknown,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import (
     Change,
@@ -33,17 +41,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Events
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.foreseen import foreseen
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.steps import (
-    MOST_KEPT,
-    steps_planned,
-    steps_taken,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.texts import refusals, unfinished
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.waiting import Tell, told
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit, Events, utc_now
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.waiting import report_waiting
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+
+MOST_KEPT = 1000
+"""A result keeps this many of the newest steps, events, connects and prunes. A loop emits each event at once."""
 
 SUMMARY_ABOVE = 50
 """Above this number of views, only those that differ from the whole cluster are returned, unless ``full`` is set."""
@@ -63,12 +66,16 @@ class Earlier(NamedTuple):
 
 _NOTHING = Earlier()
 
+log = logging.getLogger(__name__)
+
 
 class RunRecord:
-    """The round fills it; it is read once at the end, even if the run ends early.
+    """What one run saw and did. The reconciler fills it in, and it is read at the end, even if the run ends early.
+
+    ``discovery``, ``observation``: the newest ones. ``lock_holder``: the other run that is changing the cluster.
 
     :param earlier: what this run is compared with. Without it that is its own first observation.
-    :param tell: takes an event where the run waits for long.
+    :param emit: receives an event when the run has been waiting for a long time.
     """
 
     def __init__(
@@ -77,28 +84,27 @@ class RunRecord:
         full: bool,
         check_mode: bool = False,
         earlier: Earlier = _NOTHING,
-        tell: Optional[Tell] = None,
+        emit: Optional[Emit] = None,
     ) -> None:
         self.rounds = 0
-        self._tell = tell
+        self._emit = emit
         self._check_mode = check_mode
         self._topology = topology
         self._full = full
-        self._discovery: Optional[Discovery] = None
-        self._observation = Observation({})
+        self.discovery: Optional[Discovery] = None
+        self.observation = Observation({})
         self._plan: Optional[Plan] = None
         self._rules: Optional[Rules] = None
         self._before: Optional[list[str]] = None
         self._predicted: Optional[Plan] = None
         self._under_way = False
-        self._busy = ""
-        self._remembered: MemorySeen = {"folder": None, "missing": {}, "paused": None, "changed": None}
-        self._changes: Sequence[Change] = ()
-        self._changing: Optional[str] = None
+        self.state_summary: MemorySeen = {"folder": None, "missing": {}, "paused": None, "changed": None}
+        self.past_changes: Sequence[Change] = ()
+        self.lock_holder: Optional[str] = None
         self._connected: list[Action] = []
         self._pruned: list[Action] = []
         self._steps: deque[Step] = deque(maxlen=MOST_KEPT)
-        self._events = Events(earlier.islands)
+        self.events = Events(earlier.islands)
         self._verdict_before = earlier.verdict
         self._warnings: list[str] = []
         self._timings: dict[str, float] = {}
@@ -108,24 +114,22 @@ class RunRecord:
     def timed(self, phase: str) -> Iterator[None]:
         start = time.monotonic()
         try:
-            with told(phase, self._tell):
+            with report_waiting(phase, self._emit):
                 yield
         finally:
             self._timings[phase] = self._timings.get(phase, 0.0) + time.monotonic() - start
 
     def saw(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
-        self._discovery, self._observation, self._plan, self._rules = discovery, observation, plan, rules
-        self._events.saw(discovery.names, observation, plan)
+        self.discovery, self.observation, self._plan, self._rules = discovery, observation, plan, rules
+        self.events.saw(discovery.names, observation, plan)
         if self._before is None:
             self._before = self._picture(observation)
         if self._verdict_before is None:
-            self._verdict_before = self._verdict
-
-    def discovery_failed(self, discovery: Discovery) -> None:
-        self._discovery = discovery
+            self._verdict_before = self.verdict
 
     def warn(self, text: str) -> None:
         if text not in self._warnings:
+            log.debug("warning: %s", text)
             self._warnings.append(text)
 
     def came_back(self, names: Mapping[str, str]) -> None:
@@ -133,45 +137,34 @@ class RunRecord:
 
         :param names: each with the time at which it left.
         """
-        self._events.returned = {
+        self.events.returned = {
             name: f"it left at {when} and came back: something connects it again, its own software say (policy.fence "
             "keeps out a node that is pruned)"
             for name, when in names.items()
         }
-        for name, why in self._events.returned.items():
+        for name, why in self.events.returned.items():
             self.warn(f"{name}: {why}")
 
-    def busy(self, holder: str) -> None:
-        """Record that the run ends without a change, since another one changes the cluster."""
-        self._busy = f"busy: {holder}, is changing this cluster, so nothing was changed; the next run goes on"
+    def predict(self, plan: Plan, preparation: str = "") -> None:
+        """Record what a real run would do. ``preparation`` is what the driver does before its first change."""
+        self._predicted = feasible(plan, self.observation)
+        if preparation and plan.stages:
+            self.warn(f"a run that changes something would first {preparation}")
 
-    def remembers(self, seen: MemorySeen) -> None:
-        self._remembered = seen
-
-    def knows_of_others(self, changes: Sequence[Change], changing: Optional[str]) -> None:
-        """
-        :param changes: those of all runs.
-        :param changing: which run changes the cluster now, if any.
-        """
-        self._changes, self._changing = changes, changing
-
-    def predicts(self, plan: Plan) -> None:
-        self._predicted = foreseen(plan, self._observation)
-
-    def begins_round(self, number: int) -> None:
-        """What was under way in the round before is planned again, from what is."""
+    def start_round(self, number: int) -> None:
         self.rounds = number
-        self._under_way = False
+        self._under_way = False  # the new round plans it again
 
     def did(self, outcomes: Mapping[Action, Outcome]) -> None:
         """Record what became of the actions of a stage, those that were not begun left out."""
-        self._events.did(outcomes)
-        self._steps.extend(steps_taken(self._steps[-1]["stage"] + 1 if self._steps else 1, outcomes))
+        self.events.did(outcomes)
+        stage = self._steps[-1]["stage"] + 1 if self._steps else 1
         for action, outcome in outcomes.items():
+            self._steps.append(_step(stage, action, outcome))
             if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change):
                 self._did(action)
             if not isinstance(outcome, Done):
-                self.warn(unfinished(action, outcome))
+                self.warn(_unfinished(action, outcome))
         self._under_way |= any(not isinstance(outcome, (Done, Failed)) for outcome in outcomes.values())
 
     def _did(self, action: Action) -> None:
@@ -183,19 +176,9 @@ class RunRecord:
             self.warn(f"{action.node} was pruned: {action.detail}")
 
     @property
-    def has_asked(self) -> bool:
-        """Whether there was a discovery, successful or not."""
-        return self._discovery is not None
-
-    @property
-    def seen(self) -> tuple[Optional[Discovery], Observation]:
-        """The last discovery and the last observation."""
-        return self._discovery, self._observation
-
-    @property
     def left(self) -> Earlier:
         """For the next run. What this one did not see is as before."""
-        return Earlier(self._events.islands, self._settled_verdict or self._verdict_before)
+        return Earlier(self.events.islands, self._settled_verdict or self._verdict_before)
 
     @property
     def outstanding(self) -> frozenset[str]:
@@ -218,34 +201,33 @@ class RunRecord:
         return "so nothing more was changed" if self.changed else "so nothing was changed"
 
     @property
-    def planned(self) -> Optional[Plan]:
-        """What of the last plan can come true; None if there is none."""
-        return foreseen(self._plan, self._observation) if self._plan else None
+    def feasible_plan(self) -> Optional[Plan]:
+        return feasible(self._plan, self.observation) if self._plan else None
 
-    def unreachable(self, state: str) -> bool:
+    def has_unreachable(self, state: str) -> bool:
         """Whether a desired node in this state gave no answer."""
-        nodes = self._discovery.nodes if self._discovery else ()
-        return any(node.name in self._observation.unreachable for node in nodes if node.state == state)
+        nodes = self.discovery.nodes if self.discovery else ()
+        return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
 
     def unreachable_text(self) -> str:
         return "; ".join(f"{few(names)}: {reason}" for names, reason in causes(self._unreachable()))
 
     def _unreachable(self) -> dict[str, str]:
-        return {name: why.reason for name, why in sorted(self._observation.unreachable.items())}
+        return {name: why.reason for name, why in sorted(self.observation.unreachable.items())}
 
     def inspected(self) -> InfoResult:
         """The result of ``membership_info``: the current state, and the plan that would heal it."""
         plan = self._plan or Plan()
         actions: list[PlannedAction] = [
             {"action": action.kind, "node": action.node, "observer": action.observer, "reason": action.reason.value}
-            for action in (self.planned or Plan()).actions
+            for action in (self.feasible_plan or Plan()).actions
         ]
         return {
             "changed": False,
             **self._seen(plan),
             "plan": actions,
-            "changes": self._changes,
-            "changing": self._changing,
+            "changes": self.past_changes,
+            "changing": self.lock_holder,
         }
 
     def done(self) -> MembershipResult:
@@ -257,9 +239,9 @@ class RunRecord:
             **self._seen(plan),
             "connected": [_link(action) for action in actions.connects],
             "pruned": [_link(action) for action in actions.prunes],
-            "steps": steps_planned(self._predicted) if self._predicted else list(self._steps),
-            "events": [] if self._check_mode else [*self.events, *self._changes_of_verdict()],
-            "busy": self._busy or None,
+            "steps": _planned_steps(self._predicted) if self._predicted else list(self._steps),
+            "events": [] if self._check_mode else [*self.events.all(), *self._changes_of_verdict()],
+            "busy": self._busy,
             "rounds": self.rounds,
             "diff": self._diff(),
         }
@@ -268,34 +250,29 @@ class RunRecord:
     def warnings(self) -> list[str]:
         """What users are warned of beside either result."""
         plan = self._plan or Plan()
-        discovery = self._discovery or _NOT_ASKED
+        discovery = self.discovery or _NOT_ASKED
         texts = list(self._warnings)
         if discovery.status not in (COMPLETE, FAILED):
             texts.append(f"the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
         texts += plan.doubts
         texts += discovery.notes
-        texts += [table.note for table in [self._observation.member_table] if table and table.note]
-        texts += refusals(plan)
+        texts += [table.note for table in [self.observation.member_table] if table and table.note]
+        texts += _refusals(plan)
         texts += [f"{few(names)} gave no answer: {reason}" for names, reason in causes(self._unreachable())]
         return [f"topology {self._topology!r}: {text}" for text in texts]
 
     @property
-    def events(self) -> Sequence[RunEvent]:
-        """The net changes so far."""
-        return self._events.all()
-
-    @property
     def members(self) -> Sequence[str]:
         """All nodes that answered last, or were listed."""
-        return sorted(self._observation.members)
+        return sorted(self.observation.members)
 
     @property
     def verdicts(self) -> Sequence[str]:
         """All verdicts that hold, the one that counts first; none if the run ended before its source answered."""
-        return [one.value for one in verdicts(self._discovery, self._observation, self._plan, self._under_way)]
+        return [one.value for one in verdicts(self.discovery, self.observation, self._plan, self._under_way)]
 
     @property
-    def _verdict(self) -> Optional[str]:
+    def verdict(self) -> Optional[str]:
         return next(iter(self.verdicts), None)
 
     @property
@@ -303,7 +280,7 @@ class RunRecord:
         """The verdict, None where it comes and goes with the answers of the source, and would be told each time."""
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         comes_and_goes = outstanding and all(action.reason in COME_AND_GO for action in outstanding)
-        return None if comes_and_goes and self._verdict == Verdict.NOT_WHOLE else self._verdict
+        return None if comes_and_goes and self.verdict == Verdict.NOT_WHOLE else self.verdict
 
     def _changes_of_verdict(self) -> Iterator[RunEvent]:
         before, after = self._verdict_before, self._settled_verdict
@@ -318,11 +295,18 @@ class RunRecord:
             }
             yield changed
 
+    @property
+    def _busy(self) -> Optional[str]:
+        """Why a run that may change the cluster did not. An inspection has no rounds, and is never busy."""
+        if not (self.rounds and self.lock_holder):
+            return None
+        return f"busy: {self.lock_holder}, is changing this cluster, so nothing was changed; the next run goes on"
+
     def _seen(self, plan: Plan) -> Seen:
-        discovery = self._discovery or _NOT_ASKED
+        discovery = self.discovery or _NOT_ASKED
         return {
             "time": utc_now(),
-            "verdict": self._verdict,
+            "verdict": self.verdict,
             "verdict_reasons": list(self.verdicts),
             "converged": self._plan is not None and plan.converged and not self._under_way,
             "status": discovery.status,
@@ -340,25 +324,25 @@ class RunRecord:
                 **{phase: round(seconds, 3) for phase, seconds in self._timings.items()},
                 "total": round(time.monotonic() - self._start, 3),
             },
-            "picture": self._picture(self._observation),
-            "table": _table(self._observation.member_table),
-            "memory": self._remembered,
+            "picture": self._picture(self.observation),
+            "table": _table(self.observation.member_table),
+            "memory": self.state_summary,
         }
 
     def _views(self) -> dict[str, list[str]]:
-        views = self._observation.views
+        views = self.observation.views
         chosen = sorted(views)
         if len(views) > SUMMARY_ABOVE and not self._full:
-            everyone = self._observation.members
+            everyone = self.observation.members
             chosen = [name for name in chosen if views[name].peers != everyone - {name}]
         return {name: sorted(views[name].peers) for name in chosen}
 
     def _picture(self, observation: Observation) -> list[str]:
-        desired = self._discovery.names if self._discovery else frozenset()
+        desired = self.discovery.names if self.discovery else frozenset()
         return picture(self._topology, desired, observation)
 
     def _diff(self) -> Diff:
-        after = self._observation
+        after = self.observation
         if self._predicted and self._rules:
             after = self._rules.predict(self._predicted, after)
         return {
@@ -367,6 +351,55 @@ class RunRecord:
             "before": _text(self._before or []),
             "after": _text(self._picture(after)),
         }
+
+
+def feasible(plan: Plan, observation: Observation) -> Plan:
+    """Return the plan without the connects that no member can make, for example of a node that is down.
+
+    A run still tries those connects, because the node may have started since.
+    """
+    lost = frozenset(name for name, why in observation.unreachable.items() if why.hopeless)
+    if not lost:
+        return plan
+    return replace(plan, actions=tuple(one for one in plan.actions if one.kind != CONNECT or one.node not in lost))
+
+
+def _planned_steps(plan: Plan) -> list[Step]:
+    return [_step(number, action) for number, stage in enumerate(plan.stages, start=1) for action in stage][:MOST_KEPT]
+
+
+def _step(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step:
+    return {
+        "stage": stage,
+        "verb": action.kind,
+        "node": action.node,
+        "observer": action.observer,
+        "state": type(outcome).__name__.lower() if outcome else "planned",
+        "reason": action.detail if not outcome or isinstance(outcome, Done) else outcome.reason,
+        "progress": outcome.progress if isinstance(outcome, Pending) else "",
+    }
+
+
+def _refusals(plan: Plan) -> Iterator[str]:
+    """Yield one warning for each refusal, with all nodes that share it."""
+    by_reason: dict[tuple[Optional[str], str], dict[str, str]] = {}
+    for action in plan.refusals:
+        by_reason.setdefault((action.refused, action.reason), {})[action.node] = action.detail
+    for (refused, reason), details in by_reason.items():
+        for names, detail in causes(details):
+            yield f"{refused} of {few(names)} refused ({reason}): {detail}"
+
+
+def _unfinished(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str:
+    """Return the warning for an action that is not done."""
+    if isinstance(outcome, Failed):
+        if action.kind == PRUNE:
+            return f"{action.node} was not pruned: {outcome.reason}"
+        return f"{action.observer} could not connect {action.node}: {outcome.reason}"
+    what = f"{action.kind} of {action.node}"
+    if isinstance(outcome, Pending):
+        return f"{what} is under way: {outcome.reason}" + (f" ({outcome.progress})" if outcome.progress else "")
+    return f"{what} may have been carried out or not, so nothing more is changed in this run: {outcome.reason}"
 
 
 def _table(table: Optional[MemberTable]) -> Optional[TableSeen]:

@@ -1,19 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run that takes long is waiting for, told while it waits."""
+"""The ``waiting`` events, which report what a slow run is waiting for."""
 
 from __future__ import annotations
 
 import asyncio
 from contextlib import contextmanager
-from typing import Callable, Iterator, Optional
+from typing import Iterator, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import TimedEvent
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
-
-Tell = Callable[[TimedEvent], None]
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit, run_event, with_time
 
 QUIET = 5.0
 """Seconds of a phase after which people want to know what is going on."""
@@ -30,12 +27,9 @@ _REASONS = {
 
 
 @contextmanager
-def told(phase: str, tell: Optional[Tell]) -> Iterator[None]:
-    """Have each of its phases that takes longer than ``QUIET`` tell why.
-
-    :param tell: None for a run whose phases nobody follows.
-    """
-    if not tell:
+def report_waiting(phase: str, emit: Optional[Emit]) -> Iterator[None]:
+    """Emit a ``waiting`` event when the phase takes longer than QUIET, and repeat it while the phase lasts."""
+    if not emit:
         yield
         return
     loop = asyncio.get_running_loop()
@@ -45,7 +39,7 @@ def told(phase: str, tell: Optional[Tell]) -> Iterator[None]:
     def remind() -> None:
         nonlocal timer
         reason = f"{_REASONS[phase]} ({loop.time() - began:.0f} s)"
-        tell({"time": utc_now(), "event": "waiting", "node": None, "reason": reason, "observer": None})
+        emit(with_time(run_event("waiting", None, reason)))
         timer = loop.call_later(_AGAIN, remind)
 
     timer = loop.call_later(QUIET, remind)

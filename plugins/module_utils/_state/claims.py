@@ -1,22 +1,26 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The nodes that each topology claims, so that no other one of the same memory prunes them."""
+"""The nodes that each topology claims, so that no other topology in the same state directory prunes them."""
 
 from __future__ import annotations
 
 import errno
 import json
 import os
-from typing import AbstractSet, Iterator, Mapping, NamedTuple, Optional
+import threading
+import time
+from typing import AbstractSet, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import shared
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import that_count
+from ansible_collections.selfheal.cluster.plugins.module_utils._state import clock as moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
-    Remembered,
+    State,
     Unlisted,
     decoded,
 )
@@ -29,6 +33,7 @@ _AN_HOUR, _A_DAY = 3600.0, 86400.0
 _SAME_TIME = 600.0
 """Seconds within which the nodes of a cluster do not all get new addresses."""
 _MOST_UNLISTED = 4096
+_INDEX_LIFETIME = 5.0
 _UNREADABLE = (
     "memory: the file in {} is damaged, or of a newer selfheal.cluster. For a day, or until its topology has a run "
     "that mends it, no node that it may list is pruned. If there is no such topology any more, remove that folder"
@@ -48,14 +53,45 @@ class Claim(NamedTuple):
     problem: str = ""
 
 
-def claim(state: Remembered, discovery: Discovery, policy: Policy, gap: Optional[float], is_witnessed: bool) -> None:
+ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], Moment], Iterable[Claim]]
+
+
+class ForeignClaims:
+    """``found``: the topology that claims each node, as of the last :meth:`refresh`; empty if any topology may."""
+
+    def __init__(
+        self, folder: Optional[str], read: ReadClaims, clock: Callable[[], Moment], warn: Callable[[str], None]
+    ) -> None:
+        self.found: dict[str, str] = {}
+        self._folder = folder
+        self._read = read
+        self._clock = clock
+        self._warn = warn
+
+    def refresh(self, names: AbstractSet[str], members: AbstractSet[str], exact: bool) -> None:
+        """Determine which of these nodes other topologies claim.
+
+        :param exact: read all state files. Otherwise an index that is a few seconds old may rule out claims, so the
+            result must never allow a prune.
+        """
+        self.found = {}
+        if self._folder and names and (exact or _may_be_claimed(self._folder, names)):
+            for claim in self._read(self._folder, names, members, self._clock()):
+                self.found[claim.node] = claim.topology
+                if claim.problem:
+                    self._warn(claim.problem)
+
+
+def update_own_claims(
+    state: State, discovery: Discovery, policy: Policy, gap: Optional[float], cross_checked: bool
+) -> None:
     """Claim what the discovery lists, and what it lacks until the topology itself would let that go.
 
     :param gap: the seconds since the look before; None if the discovery does not count against the nodes that it lacks.
-    :param is_witnessed: whether it has asked the second witness, if the source has one.
+    :param cross_checked: whether the discovery queried the source's cross-check, if there is one.
     """
     lists_all = discovery.authoritative or policy.prune_unauthoritative
-    period = policy.absent_for_live if lists_all and is_witnessed else _A_DAY
+    period = policy.absent_for_live if lists_all and cross_checked else _A_DAY
     listed = {name: state.nodes.get(name) for name in discovery.still_running}
     listed.update((node.name, node.address) for node in discovery.nodes)
     off = {name: state.unlisted.get(name, Unlisted()) for name in state.nodes if name not in listed}
@@ -68,16 +104,14 @@ def claim(state: Remembered, discovery: Discovery, policy: Policy, gap: Optional
     state.unlisted = {name: off[name] for name in claimed}
 
 
-def claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
-    """The nodes that other topologies of the same cluster claim.
+def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
+    """Yield the claims of other topologies of the same cluster on these nodes.
 
     Clusters that have nothing to do with each other may have nodes of one name, so that a topology counts only where it
     has seen, or lists, at least two of these members, and not at other addresses. Of a file that cannot be read nobody
     knows that, so that it claims all of the nodes if it names one of them, or may have.
 
-    :param folder: the topology's own.
-    :param names: the nodes in question.
-    :param members: all that are in the cluster.
+    :param members: all members of the cluster.
     """
     wanted = [json.dumps(name).encode() for name in names]
     of_all = os.path.dirname(folder)
@@ -88,7 +122,7 @@ def claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now:
         if error.errno in _PASSING:  # the last look has told any other one
             yield from (Claim(name, "", f"memory: {of_all} cannot be listed: {error.strerror}") for name in names)
         return
-    own: Optional[Remembered] = None
+    own: Optional[State] = None
     for place in places:
         try:
             content = read_state(place)
@@ -114,14 +148,14 @@ def _is_within(seconds: float, at: Optional[float], now: Moment) -> bool:
     return at is not None and now.seconds - at < seconds
 
 
-def _own(folder: str, now: Moment) -> Remembered:
+def _own(folder: str, now: Moment) -> State:
     try:
         return decoded(read_state(folder), now)
     except (OSError, ValueError):
-        return Remembered()
+        return State()
 
 
-def _was_ours(own: Remembered, other: Remembered, now: Moment) -> bool:
+def _was_ours(own: State, other: State, now: Moment) -> bool:
     """Whether the other is this topology before somebody edited it. It is not if two inventories have a topology of one
     name each, for parts of the cluster: then both go on having runs."""
     if own.topology != other.topology or own.began is None or other.ran is None:
@@ -137,3 +171,50 @@ def _are_elsewhere(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optio
     both = [(canonical(ours[name]), canonical(theirs[name])) for name in ours.keys() & theirs.keys()]
     known = [pair for pair in both if all(pair)]
     return len(known) > 1 and all(one != other for one, other in known)
+
+
+def _may_be_claimed(folder: str, names: AbstractSet[str]) -> bool:
+    index = shared(_Index)
+    claimants = index.claimants(os.path.dirname(folder)) if index else None
+    return claimants is None or any(place != folder for name in names for place in claimants.get(name, ()))
+
+
+class _Index:
+    """The directories of the topologies that claim each node, shared by the runs of one process.
+
+    Without the index, each of a thousand topologies that has a member to prune reads the state files of all others.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._read: dict[str, tuple[float, Optional[dict[str, set[str]]]]] = {}
+
+    def claimants(self, directory: str) -> Optional[dict[str, set[str]]]:
+        with self._lock:
+            if directory not in self._read or time.monotonic() - self._read[directory][0] > _INDEX_LIFETIME:
+                found = _claimants(directory)
+                self._read[directory] = (time.monotonic(), found)
+            return self._read[directory][1]
+
+    def close(self) -> None:
+        self._read.clear()
+
+
+def _claimants(directory: str) -> Optional[dict[str, set[str]]]:
+    """Read all state files. Return None if one that is in use cannot be read, since it may claim any node."""
+    now = moment.now()
+    claimants: dict[str, set[str]] = {}
+    try:
+        places = [os.path.join(directory, name) for name in os.listdir(directory)]
+    except OSError:
+        return None
+    for place in places:
+        try:
+            for name in decoded(read_state(place), now).nodes:
+                claimants.setdefault(name, set()).add(place)
+        except (FileNotFoundError, NotADirectoryError):
+            continue
+        except (OSError, ValueError):
+            if was_written_within(_A_DAY, place, now):
+                return None
+    return claimants

@@ -28,13 +28,19 @@ class Moment(NamedTuple):
             return max(0.0, self.seconds - earlier.seconds)
         return max(0.0, self.wall - earlier.wall)
 
+    def wall_at(self, seconds: float) -> float:
+        """Convert a time on the monotonic clock to seconds since 1970."""
+        return self.wall - self.seconds + seconds
+
 
 def utc(wall: float) -> str:
-    """A time in words.
-
-    :param wall: seconds since 1970.
-    """
+    """Format seconds since 1970 for a message."""
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(wall))
+
+
+def iso_time(wall: float) -> str:
+    """Format seconds since 1970 for a result."""
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(wall))
 
 
 def now() -> Moment:

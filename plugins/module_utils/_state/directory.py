@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the runs of a topology remember: a folder for each, in the one that the option ``memory`` names."""
+"""The state directory (option ``memory``), which has one subdirectory for each topology."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ _UNNAMED = "default"
 _OTHER = re.compile(r"[^A-Za-z0-9_.-]+")
 
 
-class MemoryProblem(ClusterError):
-    """The memory cannot be used; the text says why."""
+class StateError(ClusterError):
+    """The state directory cannot be used."""
 
 
 def folder_of(given: Optional[str], topology: Topology) -> Optional[str]:
@@ -34,7 +34,7 @@ def folder_of(given: Optional[str], topology: Topology) -> Optional[str]:
 
     :param given: the option ``memory``: a folder, or None for the one of the environment, or in Ansible's home.
     :returns: None if nothing is to be remembered: the option is false, or neither it nor the topology's name is given.
-    :raises MemoryProblem: the option does not name a folder.
+    :raises StateError: the option does not name a folder.
     """
     if given is None:
         if topology.name == _UNNAMED:
@@ -44,7 +44,7 @@ def folder_of(given: Optional[str], topology: Topology) -> Optional[str]:
         return None
     place = os.path.expandvars(os.path.expanduser(given))
     if not os.path.isabs(place):
-        raise MemoryProblem(f"memory: {given!r} is not an absolute path: write it from / or ~ on")
+        raise StateError(f"memory: {given!r} is not an absolute path: write it from / or ~ on")
     return os.path.join(place, f"{_OTHER.sub('_', topology.name)[:64]}-{_digest(topology)}")
 
 
@@ -59,22 +59,22 @@ def _digest(topology: Topology) -> str:
 def prepare(folder: str) -> None:
     """Make it, and the one that it is in, for this user alone.
 
-    :raises MemoryProblem: it cannot be made, or somebody else could write to it.
+    :raises StateError: it cannot be made, or somebody else could write to it.
     """
     for place in (os.path.dirname(folder), folder):
         try:
             os.makedirs(place, 0o700, exist_ok=True)
             found = os.lstat(place)
         except FileExistsError:
-            raise MemoryProblem(f"memory: {place} is a file, not a folder: name another one") from None
+            raise StateError(f"memory: {place} is a file, not a folder: name another one") from None
         except OSError as error:
-            raise MemoryProblem(f"memory: {place} cannot be made: {error.strerror}") from error
+            raise StateError(f"memory: {place} cannot be made: {error.strerror}") from error
         if stat.S_ISLNK(found.st_mode):
-            raise MemoryProblem(f"memory: {place} is a link: name the folder that it leads to")
+            raise StateError(f"memory: {place} is a link: name the folder that it leads to")
         if found.st_uid != os.geteuid():
-            raise MemoryProblem(f"memory: {place} belongs to another user: name a folder inside of it, or another one")
+            raise StateError(f"memory: {place} belongs to another user: name a folder inside of it, or another one")
         if found.st_mode & stat.S_IWOTH or (found.st_mode & stat.S_IWGRP and not _is_ours_alone(found.st_gid)):
-            raise MemoryProblem(f"memory: others may write to {place}: take that right away, with chmod go-w")
+            raise StateError(f"memory: others may write to {place}: take that right away, with chmod go-w")
 
 
 def _is_ours_alone(group: int) -> bool:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whose turn it is to change a cluster: one run at a time."""
+"""The lock that lets only one run at a time change a cluster."""
 
 from __future__ import annotations
 
@@ -12,90 +12,88 @@ import os
 import socket
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import MemoryProblem, prepare
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.file_lock import try_to_lock
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import open_private
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError, prepare
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import open_private, try_to_lock
 
-_PAUSE = 0.1
-_LONGEST = 4096
+_RETRY_INTERVAL = 0.1
+_MAX_BYTES = 4096
 
 
-class Turn:
-    """A lock that ends with its process. Who holds it is written in its file.
+class ClusterLock:
+    """A file lock that ends with its process. The file names the holder.
 
-    ``was_anothers``: whether another run had it between the last look and our turn, and may have changed the cluster.
+    ``was_contended``: whether another run held the lock between :meth:`mark` and :meth:`acquire`, and so may have
+    changed the cluster.
 
-    :param folder: the topology's own.
-    :param began: the time in words at which this run began, for those who wait.
+    :param folder: the topology's own directory. Without one there is no file, and acquiring always succeeds.
+    :param began: when this run began, as shown to the runs that wait.
     """
 
-    def __init__(self, folder: str, began: str) -> None:
-        self._path = os.path.join(folder, "turn.lock")
+    def __init__(self, folder: Optional[str], began: str) -> None:
+        self._path = os.path.join(folder, "turn.lock") if folder else ""
         self._began = began
         self._file: Optional[int] = None
-        self._last: Optional[int] = None
-        self.was_anothers = False
+        self._marked: Optional[int] = None
+        self.was_contended = False
 
-    def look(self) -> None:
-        """Note when a run last had it, since the cluster is read now.
+    def mark(self) -> None:
+        """Note when the lock was last acquired. Call this before reading the cluster."""
+        self.was_contended = False
+        with contextlib.suppress(StateError):  # acquire() reports it
+            self._marked = None if self.holder() else _last_acquired(self._path)
 
-        :raises MemoryProblem: there are no locks in this folder.
+    async def acquire(self, timeout: float) -> Optional[str]:
+        """Wait for the lock. Return None once this run holds it, or a description of the holder after the timeout.
+
+        :raises StateError: the directory does not support locks.
         """
-        self.was_anothers = False
-        self._last = None if self.holder() else _when(self._path)
-
-    async def take(self, patience: float) -> Optional[str]:
-        """Wait for it.
-
-        :param patience: seconds.
-        :returns: None once it is ours, or else who has held it all the time.
-        :raises MemoryProblem: there are no locks in this folder.
-        """
+        if self._file is not None or not self._path:
+            return None
         now = asyncio.get_running_loop().time
-        end = now() + patience
+        end = now() + timeout
         try:
             prepare(os.path.dirname(self._path))
             file = open_private(self._path)
             try:
                 while not try_to_lock(file):
                     if now() >= end:
-                        return _in_words(os.pread(file, _LONGEST, 0))
-                    await asyncio.sleep(_PAUSE)
+                        return _describe_holder(os.pread(file, _MAX_BYTES, 0))
+                    await asyncio.sleep(_RETRY_INTERVAL)
                 self._file = file
             finally:
                 if self._file is None:
                     os.close(file)
         except OSError as error:
-            raise MemoryProblem(f"memory: {self._path}: {error.strerror}") from error
-        self.was_anothers = self._last != _when(self._path)
+            raise StateError(f"memory: {self._path}: {error.strerror}") from error
+        self.was_contended = self._marked != _last_acquired(self._path)
         holder = json.dumps([os.getpid(), socket.gethostname(), self._began]).encode()
-        with contextlib.suppress(OSError):  # on a full disk it is our turn all the same
+        with contextlib.suppress(OSError):  # on a full disk the lock is still ours
             os.pwrite(file, holder, 0)
             os.ftruncate(file, len(holder))
         return None
 
     def holder(self) -> Optional[str]:
-        """Who has it now, if anybody has. It can be taken by others meanwhile.
+        """Describe the run that holds the lock at this moment, if any.
 
-        :raises MemoryProblem: there are no locks in this folder.
+        :raises StateError: the directory does not support locks.
         """
         try:
             file = os.open(self._path, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW)
         except OSError:
             return None
         try:
-            return None if try_to_lock(file, shared=True) else _in_words(os.pread(file, _LONGEST, 0))
+            return None if try_to_lock(file, shared=True) else _describe_holder(os.pread(file, _MAX_BYTES, 0))
         finally:
             os.close(file)
 
-    def end(self) -> None:
+    def release(self) -> None:
         if self._file is not None:
             os.close(self._file)
             self._file = None
 
 
-def _when(path: str) -> int:
-    """When a run last took its turn, 0 if none ever did. Who comes first makes the file, and writes to it then."""
+def _last_acquired(path: str) -> int:
+    """Return when a run last acquired the lock, or 0. The file is empty until the first run has acquired it."""
     try:
         found = os.stat(path)
     except OSError:
@@ -103,7 +101,7 @@ def _when(path: str) -> int:
     return found.st_mtime_ns if found.st_size else 0
 
 
-def _in_words(holder: bytes) -> str:
+def _describe_holder(holder: bytes) -> str:
     try:
         pid, host, began = json.loads(holder)
         return f"process {int(pid)} on {host}, which began at {began}"

@@ -1,24 +1,32 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that only their owner can read."""
+"""Files that only their owner can read: atomic replacement, and locks that end with the holding process."""
 
 from __future__ import annotations
 
 import contextlib
+import errno
+import fcntl
 import os
+import time
+from typing import Iterator
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
+
+_HELD = (errno.EACCES, errno.EAGAIN)
+_LOCK_TIMEOUT = 2.0
+"""Seconds to wait for another process that reads and writes one small file."""
+_RETRY_INTERVAL = 0.005
 
 
 def open_private(path: str) -> int:
-    """Open it to read and write it, and make it if need be."""
+    """Open a file for reading and writing, and create it if it is missing."""
     return os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW, 0o600)
 
 
 def replace_file(path: str, content: bytes, synced: bool = False) -> None:
-    """Put a new file in the place of the old one, so that there always is a whole one.
-
-    :param synced: whether it has to be on the disk when this returns.
-    """
+    """Replace a file atomically. With ``synced``, the new content is on the disk when this returns."""
     new = f"{path}.new"
     try:
         with open(new, "wb", opener=_private) as file:
@@ -44,5 +52,40 @@ def _sync_folder(folder: str) -> None:
     file = os.open(folder, os.O_RDONLY)
     try:
         os.fsync(file)
+    finally:
+        os.close(file)
+
+
+def try_to_lock(file: int, shared: bool = False) -> bool:
+    """Lock the file without waiting. Return False if another process holds the lock.
+
+    :raises StateError: there are no locks in this folder.
+    """
+    try:
+        fcntl.flock(file, (fcntl.LOCK_SH if shared else fcntl.LOCK_EX) | fcntl.LOCK_NB)
+    except OSError as error:
+        if error.errno in _HELD:
+            return False
+        raise StateError(
+            f"memory: files in that folder cannot be locked ({error.strerror}), as in some network file systems: name "
+            "a folder on a disk of this host"
+        ) from error
+    return True
+
+
+@contextlib.contextmanager
+def locked_briefly(path: str) -> Iterator[None]:
+    """Hold the lock for as long as it takes to read and write a file.
+
+    :raises StateError: another process has held it for too long, or there are no locks.
+    """
+    file = open_private(path)
+    try:
+        end = time.monotonic() + _LOCK_TIMEOUT
+        while not try_to_lock(file):
+            if time.monotonic() > end:
+                raise StateError(f"memory: another process has held {path} for {_LOCK_TIMEOUT:g} s")
+            time.sleep(_RETRY_INTERVAL)
+        yield
     finally:
         os.close(file)

@@ -1,35 +1,29 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A memory for a run that is made again from its beginning, once for each of its steps."""
+"""The state backend for a run that is replayed from its beginning for each step, as with task-file drivers."""
 
 from __future__ import annotations
 
+from functools import partial
 from typing import AbstractSet, Any, Callable, Iterator, Optional, Sequence, TypeVar, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import RunEvent
-from ansible_collections.selfheal.cluster.plugins.module_utils._state import clock as moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.claims import Claim, claims
+from ansible_collections.selfheal.cluster.plugins.module_utils._state import clock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.claims import Claim, read_claims
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import MemoryProblem
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import Turn
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.outside import Outside
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
-    Remembered,
-    decoded,
-    encoded,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import State, decoded, encoded
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateFile
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend
 
 T = TypeVar("T")
 
 
 class Replay:
-    """What the run learns and does outside happens once. Made again, the run learns the same and does nothing.
+    """Performs each read and write once. A replay of the run gets the same results and has no effect.
 
-    ``learned``: all that it has learned, as JSON has it.
-
-    :param learned: by the steps before.
+    ``learned``: the results so far, as JSON data, beginning with those of the earlier steps.
     """
 
     def __init__(self, learned: Sequence[Any]) -> None:
@@ -38,7 +32,7 @@ class Replay:
         self._end: Optional[Exception] = None
 
     def ends_with(self, error: Exception) -> None:
-        """Raise it wherever the run goes on, because its next step has to be made first."""
+        """Raise the error on any further access, because the next step of the run has to be made first."""
         self._end = error
 
     def once(self, learn: Callable[[], T]) -> T:
@@ -47,74 +41,63 @@ class Replay:
         if self._next == len(self.learned):
             self.learned.append(learn())
         self._next += 1
-        known: T = self.learned[self._next - 1]
-        return known
+        return cast(T, self.learned[self._next - 1])
 
-    def outside(self) -> Outside:
-        return Outside(clock=self._clock, file=self._file, turn=self._turn, claims=self._claims)
+    def backend(self) -> Backend:
+        return Backend(self._clock, partial(_ReplayedFile, self), partial(_ReplayedLock, self), self._claims)
 
     def _clock(self) -> Moment:
-        known: Any = self.once(lambda: [*moment.now()])
-        return Moment(*known)
-
-    def _file(self, folder: str, topology: str, warn: Callable[[str], None]) -> ReplayedFile:
-        return ReplayedFile(self, folder, topology, warn)
-
-    def _turn(self, folder: str, began: str) -> ReplayedTurn:
-        return ReplayedTurn(self, folder, began)
+        return Moment._make(self.once(lambda: [*clock.now()]))
 
     def _claims(self, folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
-        return (Claim(*claim) for claim in self.once(lambda: [*claims(folder, names, members, now)]))
+        return map(Claim._make, self.once(lambda: [*read_claims(folder, names, members, now)]))
 
 
-class ReplayedTurn(Turn):
-    """It cannot be held over the steps, each of which has a process of its own. A run that holds it is seen."""
+class _ReplayedLock(ClusterLock):
+    """Respects another holder but is never held, because each step runs in its own process."""
 
-    def __init__(self, replay: Replay, folder: str, began: str) -> None:
+    def __init__(self, replay: Replay, folder: Optional[str], began: str) -> None:
         super().__init__(folder, began)
         self._replay = replay
 
-    def look(self) -> None:
-        """What another run has changed since is seen in the memory."""
+    def mark(self) -> None:
+        """Do nothing: the state shows what other runs have changed."""
 
-    async def take(self, patience: float) -> Optional[str]:
+    async def acquire(self, timeout: float) -> Optional[str]:
         return self.holder()
 
     def holder(self) -> Optional[str]:
         return self._replay.once(super().holder)
 
 
-class ReplayedFile:
-    """A :class:`StateFile` that is read and written once."""
-
+class _ReplayedFile(StateFile):
     def __init__(self, replay: Replay, folder: str, topology: str, warn: Callable[[str], None]) -> None:
-        self.folder = folder
+        super().__init__(folder, topology, warn)
         self._replay = replay
-        self._warn = warn
-        self._told: list[str] = []
-        self._file = StateFile(folder, topology, self._told.append)
+        self._warnings: list[str] = []
+        self._file = StateFile(folder, topology, self._warnings.append)
 
-    def read(self, now: Moment) -> Optional[Remembered]:
-        return self._state(lambda: self._file.read(now), now)
+    def read(self, now: Moment) -> Optional[State]:
+        return self._once(lambda: self._file.read(now), now)
 
-    def update(self, change: Callable[[Remembered], None], now: Moment, synced: bool) -> Remembered:
-        return cast(Remembered, self._state(lambda: self._file.update(change, now, synced), now))
+    def update(self, change: Callable[[State], None], now: Moment, synced: bool) -> State:
+        return cast(State, self._once(lambda: self._file.update(change, now, synced), now))
 
-    def add_changes(self, events: Sequence[RunEvent]) -> None:
-        self._replay.once(lambda: self._file.add_changes(events))
+    def write_history(self, write: Callable[[str], None]) -> None:
+        self._replay.once(lambda: self._file.write_history(write))
 
-    def _state(self, work: Callable[[], Optional[Remembered]], now: Moment) -> Optional[Remembered]:
+    def _once(self, access: Callable[[], Optional[State]], now: Moment) -> Optional[State]:
         def learn() -> dict[str, Any]:
-            self._told.clear()
+            self._warnings.clear()
             try:
-                state = work()
-            except MemoryProblem as problem:
-                return {"problem": str(problem), "told": [*self._told]}
-            return {"state": encoded(state, now).decode() if state else None, "told": [*self._told]}
+                state = access()
+            except StateError as error:
+                return {"problem": str(error), "warnings": [*self._warnings]}
+            return {"state": encoded(state, now).decode() if state else None, "warnings": [*self._warnings]}
 
         known = self._replay.once(learn)
-        for text in known["told"]:
+        for text in known["warnings"]:
             self._warn(text)
         if "problem" in known:
-            raise MemoryProblem(known["problem"])
+            raise StateError(known["problem"])
         return decoded(known["state"].encode(), now) if known["state"] else None

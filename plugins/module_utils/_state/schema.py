@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the runs of a topology remember, and its form in a file (pure).
+"""The state of a topology, and its form in the state file (pure).
 
 The file is a JSON object. ``saved`` is the moment at which it was written; all other times are seconds before it, so
 that no clock has to be trusted. A file of a newer ``version`` is not read.
@@ -59,15 +59,15 @@ class Unlisted(NamedTuple):
     seconds: float = 0.0
 
 
-class Verdict(NamedTuple):
-    """That of the last run that could change something. ``at``: its time."""
+class LastVerdict(NamedTuple):
+    """The verdict of the last run that was allowed to change the cluster, and its time."""
 
     word: str
     at: float
 
 
 @dataclass
-class Remembered:
+class State:
     """Times are seconds on a clock that only goes forward, those of ``pause`` excepted.
 
     ``topology``: its name. ``longest``: see :class:`Caches`. ``nodes``: those that the topology claims, with their
@@ -86,7 +86,7 @@ class Remembered:
     members: List[str] = field(default_factory=list)
     pruned: Dict[str, float] = field(default_factory=dict)
     left: Dict[str, float] = field(default_factory=dict)
-    verdict: Optional[Verdict] = None
+    verdict: Optional[LastVerdict] = None
     pause: Optional[Pause] = None
     changed: Optional[float] = None
     intent: Optional[Intent] = None
@@ -101,7 +101,7 @@ class Remembered:
         self.looks = Looks(sampled_until=self.looks.sampled_until, proof=self.looks.proof)
         self.unlisted = {}
 
-    def catch_up(self, own: Remembered) -> None:
+    def catch_up(self, own: State) -> None:
         """Add what a run has done and seen since it could last write. Absences count anew."""
         self.forget_looks()
         self.nodes = {**self.nodes, **own.nodes}
@@ -112,7 +112,7 @@ class Remembered:
         self.known = {**self.known, **own.known}
 
 
-def encoded(state: Remembered, now: Moment) -> bytes:
+def encoded(state: State, now: Moment) -> bytes:
     """The content of the file."""
 
     def ago(at: float) -> float:
@@ -159,7 +159,7 @@ def encoded(state: Remembered, now: Moment) -> bytes:
     return json.dumps(content, separators=(",", ":")).encode()
 
 
-def decoded(content: bytes, now: Moment) -> Remembered:
+def decoded(content: bytes, now: Moment) -> State:
     """
     :raises DamagedError: it is not what :func:`encoded` wrote.
     :raises NewerError: a newer version wrote it.
@@ -177,7 +177,7 @@ def decoded(content: bytes, now: Moment) -> Remembered:
         raise DamagedError(str(error)) from error
 
 
-def _state(found: Mapping[str, Any], now: Moment) -> Remembered:
+def _state(found: Mapping[str, Any], now: Moment) -> State:
     saved = found["saved"]
     passed = now.since(Moment(str(saved["boot"]), _number(saved["monotonic"]), _number(saved["time"])))
 
@@ -191,7 +191,7 @@ def _state(found: Mapping[str, Any], now: Moment) -> Remembered:
     ran, changed = found.get("ran", found["looks"]["last"]), found.get("changed")
     longest = [] if isinstance(found["longest"], dict) else found["longest"]  # earlier versions wrote an object
     began = found.get("began")
-    return Remembered(
+    return State(
         str(found["topology"]),
         _looks(found["looks"], at),
         {one.question: one for one in _answers(longest, at)},
@@ -199,7 +199,7 @@ def _state(found: Mapping[str, Any], now: Moment) -> Remembered:
         [str(name) for name in found["members"]],
         times(found["pruned"]),
         times(found["left"]),
-        Verdict(str(verdict[0]), at(verdict[1])) if verdict else None,
+        LastVerdict(str(verdict[0]), at(verdict[1])) if verdict else None,
         Pause(_number(pause[0]), str(pause[1]), str(pause[2])) if pause else None,
         None if changed is None else at(changed),
         _intent(intent, at) if intent else None,

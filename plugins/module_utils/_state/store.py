@@ -1,30 +1,28 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The file of what is remembered. It is always whole: a new one takes the place of the old one."""
+"""The state file of a topology, and the store that keeps its state in the process while the file is unusable."""
 
 from __future__ import annotations
 
 import contextlib
 import os
-from typing import Callable, ContextManager, Optional, Sequence
+from typing import Callable, ContextManager, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import RunEvent
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.change_log import add_changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import MemoryProblem, prepare
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.file_lock import locked_briefly
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import replace_file
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError, prepare
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import locked_briefly, replace_file
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
     DamagedError,
     NewerError,
-    Remembered,
+    State,
     decoded,
     encoded,
 )
 
 _NAME = "state.json"
 _LARGEST = 64 * 1024 * 1024
+_UNWRITTEN = "until it can be used again, other runs know nothing of what this one does, and absences count anew"
 _BEHIND = 0
 """The time of a file that lacks what a later run saw. It can be set on a disk that is full."""
 
@@ -48,11 +46,7 @@ def was_written_within(seconds: float, folder: str, now: Moment) -> bool:
 
 
 class StateFile:
-    """
-    :param folder: the topology's own.
-    :param topology: its name.
-    :param warn: takes what users have to know of a file that was of no use.
-    """
+    """The file ``state.json`` in a topology's directory. ``warn`` receives the problems that are not raised."""
 
     def __init__(self, folder: str, topology: str, warn: Callable[[str], None]) -> None:
         self.folder = folder
@@ -60,10 +54,10 @@ class StateFile:
         self._warn = warn
         self._path = os.path.join(folder, _NAME)
 
-    def read(self, now: Moment) -> Optional[Remembered]:
-        """
-        :returns: None if there is none, or a damaged one.
-        :raises MemoryProblem: it cannot be used.
+    def read(self, now: Moment) -> Optional[State]:
+        """Return the stored state, or None if the file is missing or damaged.
+
+        :raises StateError: it cannot be used.
         """
         try:
             is_behind = os.stat(self._path).st_mtime == _BEHIND
@@ -71,7 +65,7 @@ class StateFile:
         except (FileNotFoundError, NotADirectoryError):
             return None
         except OSError as error:
-            raise MemoryProblem(f"memory: {self._path} cannot be read: {error.strerror}") from error
+            raise StateError(f"memory: {self._path} cannot be read: {error.strerror}") from error
         if not content:
             return None
         try:
@@ -80,40 +74,38 @@ class StateFile:
             self._warn(f"memory: {self._path} is damaged, so what was remembered is lost, and absences count anew")
             return None
         except NewerError as error:
-            raise MemoryProblem(
+            raise StateError(
                 f"memory: {self._path} is of a newer selfheal.cluster ({error}): update this one or name another folder"
             ) from error
         if is_behind:
             state.forget_looks()
         return state
 
-    def update(self, change: Callable[[Remembered], None], now: Moment, synced: bool) -> Remembered:
-        """Read it, change it and write it, while no other process does.
+    def update(self, change: Callable[[State], None], now: Moment, synced: bool) -> State:
+        """Read, change and write the state under a lock, and return the new state.
 
-        :param synced: whether it has to be on the disk when this returns.
-        :returns: what it holds then.
-        :raises MemoryProblem: it cannot be read or written. The old file stays, and later runs do not believe its
-            looks: this one may have listed a node that they miss.
+        :raises StateError: the file cannot be read or written. The old file stays, and later runs discard its
+            polls, because this run may have seen a node that they miss.
         """
         prepare(self.folder)
         try:
             with self._locked():
-                state = self.read(now) or Remembered(self._topology)
+                state = self.read(now) or State(self._topology)
                 change(state)
                 replace_file(self._path, encoded(state, now), synced)
             return state
-        except MemoryProblem:
+        except StateError:
             self._mark_as_behind()
             raise
         except OSError as error:
             self._mark_as_behind()
-            raise MemoryProblem(f"memory: {self.folder} cannot be written to: {error.strerror}") from error
+            raise StateError(f"memory: {self.folder} cannot be written to: {error.strerror}") from error
 
-    def add_changes(self, events: Sequence[RunEvent]) -> None:
-        """Add them to the history, which no decision depends on."""
+    def write_history(self, write: Callable[[str], None]) -> None:
+        """Call ``write`` with the directory, under the lock. An error only warns: no decision needs the history."""
         try:
             with self._locked():
-                add_changes(self.folder, events)
+                write(self.folder)
         except OSError as error:
             self._warn(f"memory: the history in {self.folder} cannot be written: {error.strerror}")
 
@@ -123,3 +115,69 @@ class StateFile:
     def _mark_as_behind(self) -> None:
         with contextlib.suppress(OSError):
             os.utime(self._path, (_BEHIND, _BEHIND))
+
+
+class StateStore:
+    """The current ``state`` of a topology. Each update goes to the state file if there is a usable one.
+
+    ``file_problem``: why the file could not be used the last time.
+    """
+
+    def __init__(
+        self, topology: str, file: Optional[StateFile], clock: Callable[[], Moment], warn: Callable[[str], None]
+    ) -> None:
+        self.clock = clock
+        self.file = file  # None while it is unusable
+        self.file_problem = ""
+        self.state = State(topology)
+        self._configured_file = file
+        self._warn = warn
+        self._has_unwritten = False
+        try:
+            self.state = (file.read(clock()) if file else None) or self.state
+        except StateError as error:
+            self._continue_without_file(error)
+
+    def retry_file(self) -> None:
+        """Let the next update try the file again."""
+        self.file = self._configured_file
+
+    def peek(self) -> Optional[State]:
+        """Return what the file holds now, if it can be read. The next update reports any problem."""
+        try:
+            return self._configured_file.read(self.clock()) if self._configured_file else None
+        except StateError:
+            return None
+
+    def update(self, change: Callable[[State], None], now: Optional[Moment] = None, synced: bool = False) -> None:
+        """Apply a change to the newest state. With ``synced``, wait until the write has reached the disk."""
+        now = now or self.clock()
+
+        def catch_up_and_change(stored: State) -> None:
+            if self._has_unwritten:
+                stored.catch_up(self.state)
+            change(stored)
+
+        if self.file:
+            try:
+                self.state = self.file.update(catch_up_and_change, now, synced)
+                self._has_unwritten = False
+                return
+            except StateError as error:
+                self._continue_without_file(error)
+        change(self.state)
+        self._has_unwritten = True
+
+    def _continue_without_file(self, error: StateError) -> None:
+        """Continue with the content of the file, if it is at least readable, and with what was not written yet."""
+        self._warn(f"{error}; {_UNWRITTEN}")
+        self.file, self.file_problem = None, str(error)
+        stored = self.peek()
+        if not self._has_unwritten:
+            # Polls that no later run can correct must not be trusted.
+            self.state = stored or self.state
+            self.state.forget_looks()
+        elif stored:
+            stored.catch_up(self.state)
+            stored.looks = self.state.looks
+            self.state = stored

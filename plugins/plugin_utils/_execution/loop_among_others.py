@@ -16,8 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace, Retries, pace_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import check_rounds
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events_file import EventsFile
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import result_of
 
 _EVERY = 0.5

@@ -21,14 +21,17 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.failing import failing_on
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import check_rounds, run_to_result
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.listing import discovery_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import (
+    check_rounds,
+    failing_on,
+    run_to_result,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import Earlier, RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.replay import Replay
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 DISCOVER, LIST, CONNECT, DISCONNECT = "discover", "list", "connect", "disconnect"
 END, FAIL = "end", "fail"
@@ -67,8 +70,8 @@ def next_step(
     """
     check_rounds(max_rounds)
     replay = Replay(learned)
-    remembered = memory_of(topology, memory, outside=replay.outside())
-    record = RunRecord(topology.name, full, check_mode, Earlier(verdict=None if inspect else remembered.verdict))
+    state = open_state(topology, memory, backend=replay.backend())
+    record = RunRecord(topology.name, full, check_mode, Earlier(verdict=None if inspect else state.run_log.verdict))
     logged = _Logged(log, record, replay)
     driver = TaskDriver(logged, rules)
 
@@ -76,7 +79,7 @@ def next_step(
         driver.forget_views()
         return discovery_of(logged.discover(attempt, pause), topology.source.authoritative)
 
-    reconciler = Reconciler(topology, driver, record, ask, remembered)
+    reconciler = Reconciler(topology, driver, record, ask, state)
     try:
         values, warnings = failing_on(
             fail_on,

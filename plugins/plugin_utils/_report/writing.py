@@ -14,7 +14,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.now import utc_now
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import metrics, page
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading

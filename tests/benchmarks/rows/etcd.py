@@ -15,7 +15,7 @@ from tempfile import TemporaryDirectory
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.benchmarks.findings import Finding, in_turn
 from tests.harness.etcd import CLIENT_PORT, Member, Members, etcds
@@ -45,9 +45,9 @@ def _ask(member: Member) -> None:
 def _replace(members: Members, memory: Path) -> None:
     newcomer = members.newcomer()
     topology = topology_of(_topology([*members[:-1], newcomer]))
-    converge(topology, False, 5, memory=memory_of(topology, str(memory)))
+    converge(topology, False, 5, state=open_state(topology, str(memory)))
     _start(newcomer, members)
-    converge(topology, False, 5, memory=memory_of(topology, str(memory)))
+    converge(topology, False, 5, state=open_state(topology, str(memory)))
 
 
 def _replace_by_hand(members: Members, _memory: Path) -> None:

@@ -13,7 +13,7 @@ from tempfile import TemporaryDirectory
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.benchmarks.findings import Finding, in_turn
 from tests.harness.erlang.beam import COOKIE, Beam, beams, join
@@ -39,7 +39,7 @@ def _by_calls(nodes: Sequence[Rabbit], _memory: Path) -> None:
 
 def _by_us(nodes: Sequence[Rabbit], memory: Path) -> None:
     topology = _topology(nodes, "rabbitmq")
-    result = converge(topology, False, 5, memory=memory_of(topology, str(memory))).values
+    result = converge(topology, False, 5, state=open_state(topology, str(memory))).values
     assert result["verdict"] == "whole", result
 
 
@@ -50,11 +50,11 @@ def findings(quick: bool) -> Iterator[Finding]:
         ours, theirs = _topology(members, "rabbitmq"), _topology(plain, "erlang")
         runs = 1 if quick else 20
         read = in_turn({"rabbitmq": lambda: inspect(ours), "erlang, on plain nodes": lambda: inspect(theirs)}, runs)
-        known = [memory_of(topology, memory) for topology in (ours, theirs)]
+        known = [open_state(topology, memory) for topology in (ours, theirs)]
         healthy = in_turn(
             {
-                "rabbitmq": lambda: converge(ours, False, 5, memory=known[0]),
-                "erlang, on plain nodes": lambda: converge(theirs, False, 5, memory=known[1]),
+                "rabbitmq": lambda: converge(ours, False, 5, state=known[0]),
+                "erlang, on plain nodes": lambda: converge(theirs, False, 5, state=known[1]),
             },
             runs,
         )

@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam
 
@@ -58,9 +58,9 @@ def outcome(wanted: Topology, *, inspects: bool = False, memory: str = "false") 
 
     :param memory: the folder in which runs remember.
     """
-    known = memory_of(wanted, memory)
+    known = open_state(wanted, memory)
     try:
-        return with_warnings(inspect(wanted, memory=known) if inspects else converge(wanted, False, 5, memory=known))
+        return with_warnings(inspect(wanted, state=known) if inspects else converge(wanted, False, 5, state=known))
     except RoundError as error:
         return {"failed": True, "msg": str(error), **with_warnings(Returned(error.result, error.warnings))}
 

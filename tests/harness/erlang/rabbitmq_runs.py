@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.erlang.beam import COOKIE
 from tests.harness.erlang.clusters import with_warnings
@@ -37,7 +37,7 @@ def params(nodes: Sequence[Rabbit], **options: Any) -> dict[str, Any]:
 def heal(nodes: Sequence[Rabbit], memory: Path, *, check: bool = False, **options: Any) -> dict[str, Any]:
     """The result of one run."""
     topology = topology_of(params(nodes, **options))
-    return with_warnings(converge(topology, check, 5, memory=memory_of(topology, str(memory))))
+    return with_warnings(converge(topology, check, 5, state=open_state(topology, str(memory))))
 
 
 def refusals(result: dict[str, Any]) -> dict[str, str]:

@@ -22,8 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconc
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import folder_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import Memory
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.outside import Outside
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, TopologyState
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 
@@ -63,8 +62,8 @@ class Runs:
         )
         self.folder = Path(folder_of(str(place / "memory"), self.topology) or "")
 
-    def memory(self) -> Memory:
-        return Memory(self.topology, str(self.folder), outside=Outside(clock=self.clock))
+    def memory(self) -> TopologyState:
+        return TopologyState(self.topology, str(self.folder), backend=Backend(clock=self.clock))
 
     def converge(self, listed: Iterable[str] | Discovery, check: bool = False) -> MembershipResult:
         record = RunRecord("chat", False, check)

@@ -12,9 +12,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.outside import Outside
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import decoded, encoded
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, open_state
 
 from .interface import RELEASED, interface_of
 
@@ -50,12 +49,12 @@ def test_topologies_find_their_state_of_version_1(tmp_path, monkeypatch):
     monkeypatch.setattr("time.time", lambda: NOW.wall)
     shutil.copytree(STATE, tmp_path / "state")
     chat, kv = (
-        memory_of(topology_of(params), str(tmp_path / "state"), outside=Outside(clock=lambda: NOW))
+        open_state(topology_of(params), str(tmp_path / "state"), backend=Backend(clock=lambda: NOW))
         for params in (CHAT, KV)
     )
     assert (chat.problems, kv.problems) == ([], [])
-    assert chat.paused == "nothing is changed before 2027-01-15 09:00 UTC (upgrade, ops)"
-    assert chat.absence.missing.keys() == {"app@10.0.0.3"}
-    assert (chat.pruned_lately, chat.verdict) == ({"app@10.0.0.4"}, "not_whole")
-    assert [(change["event"], change["node"]) for change in chat.changes()] == [("left", "app@10.0.0.4")]
+    assert chat.pause.reason() == "nothing is changed before 2027-01-15 09:00 UTC (upgrade, ops)"
+    assert chat.absence.evidence({}).missing.keys() == {"app@10.0.0.3"}
+    assert (chat.prune_budget.spent(), chat.run_log.verdict) == ({"app@10.0.0.4"}, "not_whole")
+    assert [(change["event"], change["node"]) for change in chat.run_log.changes()] == [("left", "app@10.0.0.4")]
     assert (kv.table.has_intent, kv.table.ours, kv.table.known) == (True, {"b2"}, {"a1": "10.0.0.1"})

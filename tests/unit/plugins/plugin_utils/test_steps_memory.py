@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import Turn
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
 
 from .test_steps import Cluster, events
 
@@ -73,13 +73,13 @@ def test_what_another_run_prunes_between_two_steps_counts(memory: str) -> None:
 def test_while_another_run_changes_the_cluster_it_changes_nothing(memory: str) -> None:
     Cluster("abc", memory=memory).run()
     (folder,) = Path(memory).iterdir()
-    other = Turn(str(folder), "2027-01-15 08:00 UTC")
-    assert asyncio.run(other.take(0)) is None
+    other = ClusterLock(str(folder), "2027-01-15 08:00 UTC")
+    assert asyncio.run(other.acquire(0)) is None
     cluster = Cluster("ab", "c", memory=memory)
     end = cluster.run()
     assert (cluster.made(), end["result"]["changed"]) == (["discover", "list", "end"], False)
     assert end["result"]["reasons"][0].startswith("busy: process ")
-    other.end()
+    other.release()
     assert events(Cluster("ab", "c", memory=memory).run()) == [("joined", "c")]
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.failing import failing_on
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import failing_on
 
 
 @pytest.mark.parametrize(("words", "failed_on"), [(["busy"], ["busy"]), (["split"], ["split"])])

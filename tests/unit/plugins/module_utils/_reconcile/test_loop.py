@@ -24,8 +24,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace, Retries
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history as _history
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import Memory
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
 
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -75,7 +75,7 @@ def loop_in_real_time(monkeypatch: pytest.MonkeyPatch):
                 "policy": {"scope": ["app@*"], "confirmation_interval": 0, "confirmations": 1, **policy},
             }
         )
-        known = Memory(topology, str(memory)) if memory else None
+        known = TopologyState(topology, str(memory)) if memory else None
         return _loop.keep_whole(topology, 5, False, pace, world.told.append, known).values
 
     return keep_whole
@@ -266,8 +266,8 @@ def test_a_memory_that_is_of_no_use_for_a_moment_is_told_and_a_later_pause_holds
             monkeypatch.setattr(os, "replace", Mock(side_effect=OSError(errno.ENOSPC, "No space left on device")))
         if number == 4:
             monkeypatch.setattr(os, "replace", real)
-            later = Memory(topology_of({"strategy": "static", "config": {"nodes": []}}), str(tmp_path))
-            later.pause(Pause(time.time() + 3600))
+            later = TopologyState(topology_of({"strategy": "static", "config": {"nodes": []}}), str(tmp_path))
+            later.pause.set(Pause(time.time() + 3600))
 
     answers = [*[discovered(1, 2)] * 4, discovered(1, 2, 3)]
     world = World(SimulatedDriver(Cluster(names(1, 2), names(3))), answers, happen)

@@ -20,12 +20,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import node_explanation as subject
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.foreseen import foreseen
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_explanation import (
     Sight,
     nodes_meant,
     story,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import feasible
 
 from tests.harness.paths import ROOT
 
@@ -127,7 +127,7 @@ def test_nobody_knows_it_and_several_may_be_meant() -> None:
 def test_a_connect_that_no_member_can_make_is_not_foreseen() -> None:
     connects = tuple(Action(CONNECT, node, "missing", A) for node in (B, C))
     seen = Observation({}, {B: Unreachable("it does not run", hopeless=True), C: Unreachable("too far for us")})
-    assert foreseen(Plan(connects), seen).actions == connects[1:]
+    assert feasible(Plan(connects), seen).actions == connects[1:]
 
 
 def test_each_page_that_is_named_is_there() -> None:

@@ -79,7 +79,7 @@ def test_every_call_is_told_with_what_became_of_it() -> None:
 
 def test_a_prediction_has_the_stages_in_their_order() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
-    record.predicts(planned)
+    record.predict(planned)
     steps = record.done()["steps"]
     assert [(step["stage"], step["verb"], step["state"]) for step in steps] == [
         (1, "prune", "planned"),
@@ -106,7 +106,7 @@ def test_the_verdict_is_compared_with_what_an_earlier_run_left() -> None:
 
 def test_a_prediction_is_told_as_if_it_had_been_done() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
-    record.predicts(planned)
+    record.predict(planned)
     result = record.done()
     assert result["changed"] is True
     assert result["pruned"] == [{"observer": name(3), "node": name(3)}]
@@ -148,7 +148,7 @@ def test_refusals_and_unreachable_nodes_are_warned_of_and_listed() -> None:
 
 def test_a_failed_discovery_is_neither_converged_nor_empty_success() -> None:
     record = RunRecord("chat", False)
-    record.discovery_failed(Discovery.failed(["NXDOMAIN"]))
+    record.discovery = Discovery.failed(["NXDOMAIN"])
     result = record.done()
     assert (result["status"], result["reasons"]) == ("failed", ["NXDOMAIN"])
     assert (result["changed"], result["converged"]) == (False, False)

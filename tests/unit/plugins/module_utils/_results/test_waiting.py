@@ -16,7 +16,7 @@ def test_only_a_phase_that_takes_long_is_told_again_and_again(monkeypatch) -> No
     monkeypatch.setattr(waiting, "QUIET", 0.05)
     monkeypatch.setattr(waiting, "_AGAIN", 0.01)
     told: list[Any] = []
-    record = RunRecord("chat", False, tell=told.append)
+    record = RunRecord("chat", False, emit=told.append)
 
     async def run() -> None:
         with record.timed("discover"):

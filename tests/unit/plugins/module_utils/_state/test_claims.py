@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
-from ansible_collections.selfheal.cluster.plugins.module_utils._state import claims, claims_index
+from ansible_collections.selfheal.cluster.plugins.module_utils._state import claims
 from ansible_collections.selfheal.cluster.plugins.module_utils._state import store as state_file
 
 from tests.harness.simulation.cluster import Cluster
@@ -24,9 +24,8 @@ def test_status_of_a_fleet_reads_each_state_file_of_the_others_once(tmp_path, mo
     for runs in fleet:
         runs.inspect(FOUR)
     read = []
-    for module in (claims, claims_index):
-        monkeypatch.setattr(module, "read_state", lambda place: read.append(place) or state_file.read_state(place))
-    monkeypatch.setattr(claims_index, "_LIFETIME", 3600)
+    monkeypatch.setattr(claims, "read_state", lambda place: read.append(place) or state_file.read_state(place))
+    monkeypatch.setattr(claims, "_INDEX_LIFETIME", 3600)
     with sharing():
         assert [refusals(runs.inspect(FOUR)) for runs in fleet] == [{name(5): "unconfirmed"}] * len(fleet)
     assert len(read) == len(fleet)

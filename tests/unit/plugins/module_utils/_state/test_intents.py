@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import Turn
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 from tests.harness.simulation.runs import Runs, refusals
@@ -86,13 +86,13 @@ def kv(tmp_path: Path) -> Kv:
 
 def test_only_the_run_whose_turn_it_is_strikes_out_what_another_one_was_about_to_change(kv: Kv) -> None:
     kv.heal(*THREE)
-    changing = Turn(str(kv.folder), "2027-01-15 08:00 UTC")
-    assert asyncio.run(changing.take(0)) is None
-    kv.memory().table.intends("connect", "kv4", "kv1")
+    changing = ClusterLock(str(kv.folder), "2027-01-15 08:00 UTC")
+    assert asyncio.run(changing.acquire(0)) is None
+    kv.memory().table.store_intent("connect", "kv4", "kv1")
     assert kv.heal(*THREE)["busy"]
     assert kv.heal(*THREE, "kv4")["busy"]
     assert kv.memory().table.has_intent
-    changing.end()
+    changing.release()
     assert kv.heal(*THREE)["verdict"] == "whole"
     assert not kv.memory().table.has_intent
 

@@ -155,13 +155,13 @@ def test_the_history_has_what_was_changed_and_by_which_run(tmp_path: Path) -> No
 
 def test_the_verdict_of_the_last_run_is_known_to_the_next(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2)))
-    assert runs.memory().verdict is None
+    assert runs.memory().run_log.verdict is None
     runs.converge(names(1, 2, 3))
-    assert runs.memory().verdict == "not_whole"
+    assert runs.memory().run_log.verdict == "not_whole"
     runs.inspect(names(1, 2))
-    assert runs.memory().verdict == "not_whole"
+    assert runs.memory().run_log.verdict == "not_whole"
     runs.converge(names(1, 2))
-    assert runs.memory().verdict == "whole"
+    assert runs.memory().run_log.verdict == "whole"
 
 
 def test_two_topologies_over_one_mesh_do_not_prune_each_others_nodes(tmp_path: Path) -> None:

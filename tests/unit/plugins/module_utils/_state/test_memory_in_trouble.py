@@ -22,8 +22,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.memory import memory_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, pruned, refusals
@@ -100,7 +100,7 @@ def leaves(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ...]]:
 
 @pytest.mark.parametrize("value", [1e100, -1e100, 1e14, -1e14, 10**400], ids=lambda value: f"{str(value)[:6]}")
 def test_whichever_number_is_too_large_the_run_goes_on(runs: Runs, value: float) -> None:
-    runs.memory().pause(Pause(runs.clock.now.wall + 7200))
+    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     whole = file.read_text()
     for *path, last in leaves(json.loads(whole)):
@@ -111,8 +111,8 @@ def test_whichever_number_is_too_large_the_run_goes_on(runs: Runs, value: float)
 
 
 def test_the_longest_pause_that_can_be_asked_for_is_remembered(runs: Runs) -> None:
-    runs.memory().pause(Pause(runs.clock.now.wall + duration_of("for", "999999999d")))
-    assert runs.memory().paused
+    runs.memory().pause.set(Pause(runs.clock.now.wall + duration_of("for", "999999999d")))
+    assert runs.memory().pause.reason()
 
 
 @pytest.mark.parametrize(
@@ -126,12 +126,12 @@ def test_the_longest_pause_that_can_be_asked_for_is_remembered(runs: Runs) -> No
 )
 def test_what_an_earlier_version_wrote_costs_no_pause(runs: Runs, earlier: dict[str, Any]) -> None:
     """What is None here was not written at all."""
-    runs.memory().pause(Pause(runs.clock.now.wall + 7200))
+    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     content = {**json.loads(file.read_text()), **earlier}
     file.write_text(json.dumps({key: value for key, value in content.items() if earlier.get(key, "") is not None}))
     memory = runs.memory()
-    assert memory.paused
+    assert memory.pause.reason()
     assert not memory.problems
     assert memory.table.has_intent == ("intent" in earlier and earlier["intent"] is not None)
 
@@ -140,7 +140,7 @@ def test_a_file_of_a_newer_version_is_left_alone(runs: Runs) -> None:
     file = runs.folder / "state.json"
     newer = json.dumps({**json.loads(file.read_text()), "version": 2})
     file.write_text(newer)
-    memory = memory_of(runs.topology, str(runs.folder.parent))
+    memory = open_state(runs.topology, str(runs.folder.parent))
     assert "is of a newer selfheal.cluster" in memory.problems[0]
     assert file.read_text() == newer
 
@@ -238,20 +238,20 @@ def test_a_run_that_cannot_write_loses_nothing_that_is_remembered(
     runs: Runs, monkeypatch, module, function, number, path
 ) -> None:
     memory = runs.memory()
-    memory.will_prune(names(4))
-    memory.table.intends("connect", name(6), name(1))
-    memory.pause(Pause(runs.clock.now.wall + 7200))
+    memory.prune_budget.reserve(names(4))
+    memory.table.store_intent("connect", name(6), name(1))
+    memory.pause.set(Pause(runs.clock.now.wall + 7200))
     memory = runs.memory()
     with monkeypatch.context() as patched:
         patched.setattr(module, function, refusing(getattr(module, function), number, path))
-        memory.look(discovered(1, 2, 3, 4, 5))
+        memory.absence.record_discovery(discovered(1, 2, 3, 4, 5))
         assert os.strerror(number) in memory.problems[0]
     later = runs.memory()
-    assert later.paused
-    assert later.pruned_lately == names(4)
-    assert later.table.unsettled(lambda _asked: False)
-    later.pause(None)
-    later.did_not_prune(names(4))
+    assert later.pause.reason()
+    assert later.prune_budget.spent() == names(4)
+    assert later.table.pending_change(lambda _asked: False)
+    later.pause.set(None)
+    later.prune_budget.release(names(4))
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}, "it was listed meanwhile"
 
 
@@ -259,30 +259,30 @@ def test_what_a_run_could_not_write_it_writes_later(runs: Runs, monkeypatch) -> 
     memory = runs.memory()
     with monkeypatch.context() as patched:
         patched.setattr(os, "replace", refusing(os.replace, errno.ENOSPC, "state.json.new"))
-        memory.reads_cluster()
-        memory.will_prune(names(4))
-        memory.table.intends("connect", name(6), name(1))
+        memory.store.retry_file()
+        memory.prune_budget.reserve(names(4))
+        memory.table.store_intent("connect", name(6), name(1))
         runs.clock.passes(60)
-        memory.reads_cluster()
-        memory.look(discovered(1, 2, 3, 4, 5))
-        assert memory.pruned_lately == names(4)
-    runs.memory().will_prune(names(3))
-    memory.reads_cluster()
-    memory.look(discovered(1, 2, 3))
-    assert memory.pruned_lately == names(3, 4)
-    assert runs.memory().pruned_lately == names(3, 4)
-    assert runs.memory().table.unsettled(lambda _asked: False)
+        memory.store.retry_file()
+        memory.absence.record_discovery(discovered(1, 2, 3, 4, 5))
+        assert memory.prune_budget.spent() == names(4)
+    runs.memory().prune_budget.reserve(names(3))
+    memory.store.retry_file()
+    memory.absence.record_discovery(discovered(1, 2, 3))
+    assert memory.prune_budget.spent() == names(3, 4)
+    assert runs.memory().prune_budget.spent() == names(3, 4)
+    assert runs.memory().table.pending_change(lambda _asked: False)
 
 
 def test_without_a_file_that_can_be_written_absences_count_in_the_run_alone(runs: Runs, monkeypatch) -> None:
     monkeypatch.setattr(os, "replace", refusing(os.replace, errno.EROFS, "state.json.new"))
     memory = runs.memory()
     for _look in range(4):
-        memory.reads_cluster()
-        memory.look(discovered(1, 2, 3, 4))
-        memory.saw(mesh((1, 2, 3, 4, 5)))
+        memory.store.retry_file()
+        memory.absence.record_discovery(discovered(1, 2, 3, 4))
+        memory.absence.record_members(mesh((1, 2, 3, 4, 5)))
         runs.clock.passes(200)
-    assert memory.absence.seconds(name(5)) == 600
+    assert memory.absence.evidence({}).seconds(name(5)) == 600
 
 
 def test_without_locks_it_says_so_and_the_run_goes_on(runs: Runs, monkeypatch) -> None:
@@ -355,9 +355,9 @@ def _is_somebody_elses(place: Path) -> Path:
 def test_a_folder_that_is_of_no_use_is_named_and_the_run_goes_on(tmp_path: Path, make, problem) -> None:
     runs = Runs(tmp_path, Cluster(FIVE))
     given = str(make(tmp_path / "given"))
-    memory = memory_of(runs.topology, given)
-    memory.will_prune(names(5))
-    assert memory.pruned_lately == names(5)
+    memory = open_state(runs.topology, given)
+    memory.prune_budget.reserve(names(5))
+    assert memory.prune_budget.spent() == names(5)
     assert problem in memory.problems[0]
     assert given in memory.problems[0]
 
@@ -384,8 +384,8 @@ def test_a_group_may_write_if_nobody_else_is_in_it(tmp_path: Path, monkeypatch, 
     monkeypatch.setattr(grp, "getgrgid", found)
     monkeypatch.setattr(pwd, "getpwuid", lambda _number: SimpleNamespace(pw_name="ann"))
     runs = Runs(tmp_path, Cluster(FIVE))
-    memory = memory_of(runs.topology, str(_is_for_a_group(tmp_path / "given")))
-    memory.will_prune(names(5))
+    memory = open_state(runs.topology, str(_is_for_a_group(tmp_path / "given")))
+    memory.prune_budget.reserve(names(5))
     assert bool(memory.folder) == is_used, memory.problems
 
 

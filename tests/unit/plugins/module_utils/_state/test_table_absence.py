@@ -45,11 +45,11 @@ class TableRuns(Runs):
         table = MemberTable(ETCD, (*RUNNING, third), "node1")
         views = {name: View(name, names - {name}, down=names - running) for name in running}
         seen = Observation(views, member_table=table)
-        memory.look(discovery)
-        memory.table.saw(table, discovery.names)
-        memory.saw(seen)
+        memory.absence.record_discovery(discovery)
+        memory.table.record_identities(table, discovery.names)
+        memory.absence.record_members(seen)
         rules = Table(reversible=False)
-        todo = plan(discovery, seen, self.topology.policy, rules, absence=memory.absence)
+        todo = plan(discovery, seen, self.topology.policy, rules, absence=memory.absence.evidence({}))
         return [action.reason for action in todo.actions if action.node == third.name]
 
 

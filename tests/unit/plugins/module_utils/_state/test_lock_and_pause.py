@@ -19,8 +19,8 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import MemoryProblem
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import Turn
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
 
 from tests.harness.simulation.cluster import Cluster
@@ -30,9 +30,9 @@ from .._planner.plans import name, names
 
 _HOLDS = """
 import asyncio, sys
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import Turn
-turn = Turn(sys.argv[1], "2027-01-15 08:00 UTC")
-assert asyncio.run(turn.take(0)) is None
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
+turn = ClusterLock(sys.argv[1], "2027-01-15 08:00 UTC")
+assert asyncio.run(turn.acquire(0)) is None
 print("ours", flush=True)
 sys.stdin.read()
 """
@@ -83,13 +83,13 @@ def test_a_holder_that_is_killed_holds_nothing(runs: Runs, holder, number) -> No
 
 def test_on_a_full_disk_a_turn_is_taken_and_ends(runs: Runs, monkeypatch) -> None:
     runs.inspect(names(1, 2))
-    ours, other = (Turn(str(runs.folder), "2027-01-15 08:00 UTC") for _run in range(2))
+    ours, other = (ClusterLock(str(runs.folder), "2027-01-15 08:00 UTC") for _run in range(2))
     monkeypatch.setattr(os, "pwrite", Mock(side_effect=OSError(errno.ENOSPC, "No space left on device")))
-    assert asyncio.run(ours.take(0)) is None
-    assert asyncio.run(other.take(0)) == "another process"
-    ours.end()
-    assert asyncio.run(other.take(0)) is None
-    other.end()
+    assert asyncio.run(ours.acquire(0)) is None
+    assert asyncio.run(other.acquire(0)) == "another process"
+    ours.release()
+    assert asyncio.run(other.acquire(0)) is None
+    other.release()
 
 
 def open_files() -> Iterator[str]:
@@ -102,24 +102,24 @@ def open_files() -> Iterator[str]:
 def test_a_turn_without_locks_leaves_no_file_open(runs: Runs, monkeypatch) -> None:
     runs.inspect(names(1, 2))
     monkeypatch.setattr(fcntl, "flock", Mock(side_effect=OSError(errno.ENOLCK, "No locks available")))
-    with pytest.raises(MemoryProblem, match="No locks available"):
-        asyncio.run(Turn(str(runs.folder), "2027-01-15 08:00 UTC").take(0))
+    with pytest.raises(StateError, match="No locks available"):
+        asyncio.run(ClusterLock(str(runs.folder), "2027-01-15 08:00 UTC").acquire(0))
     assert not [path for path in open_files() if path.startswith(str(runs.folder))]
 
 
 def test_what_another_run_did_between_our_look_and_our_turn_is_not_done_again(runs: Runs, monkeypatch) -> None:
-    real = Turn.take
+    real = ClusterLock.acquire
 
-    async def after_another_one(ours: Turn, patience: float) -> str | None:
+    async def after_another_one(ours: ClusterLock, patience: float) -> str | None:
         if runs.cluster.peers(name(3)):
             return await real(ours, patience)
-        other = Turn(str(runs.folder), "2027-01-15 08:00 UTC")
+        other = ClusterLock(str(runs.folder), "2027-01-15 08:00 UTC")
         assert await real(other, 0) is None
         runs.cluster.complete(names(1, 2, 3))
-        other.end()
+        other.release()
         return await real(ours, patience)
 
-    monkeypatch.setattr(Turn, "take", after_another_one)
+    monkeypatch.setattr(ClusterLock, "acquire", after_another_one)
     result = runs.converge(names(1, 2, 3))
     assert (result["connected"], result["verdict"]) == ([], "whole")
 
@@ -127,14 +127,14 @@ def test_what_another_run_did_between_our_look_and_our_turn_is_not_done_again(ru
 def test_a_pause_holds_whatever_the_source_says(runs: Runs) -> None:
     """A loop reads it anew in each round."""
     memory = runs.memory()
-    runs.memory().pause(Pause(runs.clock.now.wall + 7200))
+    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
     for discovery in (Discovery.partial([Node(name(1))], ["half"]), Discovery.failed(["SERVFAIL"])):
-        memory.look(discovery)
-        assert memory.paused
+        memory.absence.record_discovery(discovery)
+        assert memory.pause.reason()
 
 
 def test_paused_runs_look_and_tell_and_change_nothing(runs: Runs) -> None:
-    runs.memory().pause(Pause(runs.clock.now.wall + 7200, "upgrade", "ann"))
+    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200, "upgrade", "ann"))
     result = runs.converge(names(1, 2, 3))
     assert refusals(result) == {name(3): "paused"}
     assert result["verdict"] == "split"
@@ -146,10 +146,10 @@ def test_paused_runs_look_and_tell_and_change_nothing(runs: Runs) -> None:
 def test_the_later_of_two_pauses_holds(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2), names(3)), paused_until="2027-01-15T10:00:00Z")
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.memory().pause(Pause(runs.clock.now.wall + 3600))
+    runs.memory().pause.set(Pause(runs.clock.now.wall + 3600))
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.memory().pause(Pause(runs.clock.now.wall + 9 * 3600))
+    runs.memory().pause.set(Pause(runs.clock.now.wall + 9 * 3600))
     assert "2027-01-15 17:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.memory().pause(None)
+    runs.memory().pause.set(None)
     runs.clock.passes(2 * 3600)
     assert runs.converge(names(1, 2, 3))["memory"]["paused"] is None

@@ -1,0 +1,41 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The gates that each planned change must pass: a pause, a pending change, and the limit on repeated connects."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Mapping, Optional
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+
+_CONNECTED_IN_VAIN = (
+    "it was connected and lacks links again: some members refuse each other, for example because of different cookies "
+    "or keys"
+)
+
+
+@dataclass(frozen=True)
+class Gates:
+    """``paused``: why the topology is paused. ``pending_change``: an earlier change that may still happen.
+    ``recent_connects``: how often each node was connected within REJOINED_LATELY."""
+
+    paused: Optional[str] = None
+    pending_change: Optional[str] = None
+    recent_connects: Mapping[str, int] = field(default_factory=dict)
+
+    def check(self, action: Action) -> Action:
+        """Return the action, or its refusal if a gate is closed."""
+        if action.kind not in (CONNECT, PRUNE):
+            return action
+        if self.paused:
+            return Action(REFUSE, action.node, Reason.PAUSED, refused=action.kind, detail=self.paused)
+        if self.pending_change:
+            return Action(REFUSE, action.node, Reason.UNKNOWN, refused=action.kind, detail=self.pending_change)
+        # A node that is out again may have been restarted, so it gets a second try, unless it had to leave first.
+        # After that some peer is refusing it, and each try would cost the other members their links to it.
+        if action.kind == CONNECT and self.recent_connects.get(action.node, 0) >= (1 if action.rejoin else 2):
+            return Action(REFUSE, action.node, Reason.UNSTEADY, refused=CONNECT, detail=_CONNECTED_IN_VAIN)
+        return action

@@ -1,0 +1,90 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tracks across runs which members the source does not list, and since when."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Mapping, Sequence
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import Absences
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import Caches
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.claims import update_own_claims
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import iso_time, utc
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import State
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
+
+
+class AbsenceTracker:
+    """Stores the polls that :class:`Absences` counts. ``caches`` has seen every answer of the source."""
+
+    def __init__(self, store: StateStore, topology: Topology) -> None:
+        self.caches = Caches()
+        self._store = store
+        self._policy = topology.policy
+        source = options_of(topology.source.strategy)
+        self._may_sample = source.samples
+        self._has_cross_check = source.has_witness(topology.source.config)
+        self._last_discovery_counted = False
+
+    def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
+        """Record a discovery, successful or not, and update the topology's claims in the same write.
+
+        :param attempt: its number in the round. The source's cross-check, if there is one, is queried from 1 on.
+        """
+        self.caches.saw(discovery.answers)
+        now = self._store.clock()
+
+        def change(state: State) -> None:
+            gap = 0.0 if state.looks.last is None else now.seconds - state.looks.last
+            state.began = now.seconds if state.ran is None else state.began
+            state.ran = now.seconds
+            state.left = {name: at for name, at in state.left.items() if name not in discovery.names}
+            proves_absence = discovery.status == COMPLETE and self._count(discovery, state, now.seconds)
+            cross_checked = attempt > 0 or not self._has_cross_check
+            update_own_claims(state, discovery, self._policy, gap if proves_absence else None, cross_checked)
+
+        self._store.update(change, now)
+        self._last_discovery_counted = self._store.state.looks.last == now.seconds
+
+    def _count(self, discovery: Discovery, state: State, now: float) -> bool:
+        """Count a complete discovery. Return False if it may be cached, is suddenly empty, or is a partial answer."""
+        self.caches.saw(state.longest.values())
+        state.longest = dict(self.caches.longest)
+        absences = self._absences(state)
+        absences.look(discovery, now)
+        state.looks = absences.looks
+        return state.looks.last == now and not absences.absence(now).samples
+
+    def record_members(self, observation: Observation) -> None:
+        """Record which nodes are members and which are running, right after a discovery."""
+        state = self._store.state
+        members, alive = (
+            frozenset(observation.listed_as(name, state.known) for name in names)
+            for names in (observation.members, observation.alive)
+        )
+        if state.looks.missing or members - state.looks.listed:
+            self._store.update(lambda state: self._absences(state).saw(members, alive, self._last_discovery_counted))
+
+    def evidence(self, claimed: Mapping[str, str]) -> Absence:
+        """Return what the polls so far prove, together with the claims of other topologies, for the planner."""
+        store, now = self._store, self._store.clock()
+        found = replace(self._absences(store.state).absence(now.seconds), claimed=claimed, known=store.state.known)
+        if store.file:
+            return replace(found, clock=lambda ago: utc(now.wall - ago))
+        problem = f"the removal cannot be recorded, so it waits until this is fixed: {store.file_problem}"
+        return replace(found, state_problem=problem if store.file_problem else "")
+
+    def missing_since(self, members: Sequence[str]) -> dict[str, str]:
+        now, missing = self._store.clock(), self._store.state.looks.missing
+        return {name: iso_time(now.wall_at(missing[name].since)) for name in members if name in missing}
+
+    def _absences(self, state: State) -> Absences:
+        policy = self._policy
+        return Absences(policy.absent_for_live, self.caches, self._may_sample, state.looks, policy.allow_empty)

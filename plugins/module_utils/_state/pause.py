@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The pause of a topology: set by the option ``paused_until``, or stored by the module ``membership_pause``."""
+
+from __future__ import annotations
+
+from typing import Optional
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import utc
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+
+
+class PauseSwitch:
+    def __init__(self, store: StateStore, paused_until: Optional[float]) -> None:
+        self._store = store
+        self._configured = Pause(paused_until, "paused_until") if paused_until else None
+
+    @property
+    def is_stored(self) -> bool:
+        """Whether the state holds a pause, which may have expired."""
+        return self._store.state.pause is not None
+
+    def reason(self, reread: bool = False) -> Optional[str]:
+        """Return why nothing may be changed, or None. Without ``reread``, this is as of the last update."""
+        stored = self._store.peek() if reread else None
+        if stored:
+            self._store.state.pause = stored.pause
+        last = max(filter(None, (self._configured, self._store.state.pause)), default=None)
+        if not last or last.until <= self._store.clock().wall:
+            return None
+        return f"nothing is changed before {utc(last.until)} ({', '.join(filter(None, (last.why, last.by)))})"
+
+    def set(self, pause: Optional[Pause]) -> None:
+        """Store a pause, or end the stored pause with None.
+
+        :raises StateError: there is no usable state file, so later runs would not find the pause.
+        """
+        if self._store.file:
+            self._store.update(lambda state: setattr(state, "pause", pause), synced=True)
+        if not self._store.file:
+            raise StateError(self._store.file_problem or "memory: this topology has none")

@@ -1,0 +1,51 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The recent prunes of all runs, which count towards ``policy.max_prune``."""
+
+from __future__ import annotations
+
+from typing import AbstractSet
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import PRUNED_LATELY
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import State
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+
+
+class PruneBudget:
+    def __init__(self, store: StateStore) -> None:
+        self._store = store
+
+    def spent(self) -> frozenset[str]:
+        """Return the nodes that were pruned within PRUNED_LATELY."""
+        return frozenset(_recent(self._store.state, self._store.clock().seconds))
+
+    def reserve(self, names: AbstractSet[str]) -> AbstractSet[str]:
+        """Record prunes before they are made, so that they count even if the run is killed.
+
+        :returns: the nodes that other runs have pruned since this run read the state. If there are any, nothing is
+            reserved, because the plan did not count them.
+        """
+        now = self._store.clock()
+        counted = names | self._store.state.pruned.keys()
+
+        def change(state: State) -> None:
+            state.pruned = _recent(state, now.seconds)
+            if counted >= state.pruned.keys():
+                state.pruned.update(dict.fromkeys(names, now.seconds))
+
+        self._store.update(change, now, synced=True)
+        return _recent(self._store.state, now.seconds).keys() - counted
+
+    def release(self, names: AbstractSet[str]) -> None:
+        """Cancel the reservation of prunes that did not happen and never will."""
+
+        def change(state: State) -> None:
+            state.pruned = {name: at for name, at in state.pruned.items() if name not in names}
+
+        if names:
+            self._store.update(change)
+
+
+def _recent(state: State, now: float) -> dict[str, float]:
+    return {name: at for name, at in state.pruned.items() if at > now - PRUNED_LATELY}

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What earlier runs did: their last verdict, the nodes that left, and ``changes.jsonl`` with one line per change."""
+
+from __future__ import annotations
+
+import json
+import os
+import socket
+import time
+from typing import AbstractSet, Any, Iterator, Optional, Sequence, cast
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Change, RunEvent
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import iso_time, utc
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import (
+    open_private,
+    replace_file,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import LastVerdict, State
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+
+_NAME = "changes.jsonl"
+_LARGEST = 256 * 1024
+"""Bytes above which the older half goes."""
+_DAYS = 30
+_SHOWN = 20
+_CHANGES = ("joined", "added", "left", "came_back")
+"""The events that are changes, as opposed to failures and refusals."""
+
+
+class RunLog:
+    def __init__(self, store: StateStore) -> None:
+        self._store = store
+
+    @property
+    def verdict(self) -> Optional[str]:
+        """The verdict of the last run that was allowed to change the cluster."""
+        last = self._store.state.verdict
+        return last.word if last else None
+
+    def last_change_time(self) -> Optional[str]:
+        changed = self._store.state.changed
+        return None if changed is None else iso_time(self._store.clock().wall_at(changed))
+
+    def departures(self, names: AbstractSet[str]) -> dict[str, str]:
+        """Return when each of these nodes left the cluster, if it did and the source has not listed it since."""
+        now = self._store.clock()
+        return {name: utc(now.wall_at(at)) for name, at in self._store.state.left.items() if name in names}
+
+    def changes(self) -> list[Change]:
+        """Return the newest changes of the last _DAYS days. Damaged lines are skipped."""
+        if not self._store.file:
+            return []
+        try:
+            with open(os.path.join(self._store.file.folder, _NAME), "rb") as file:
+                return list(_read(file.read(2 * _LARGEST).splitlines()))[-_SHOWN:]
+        except OSError:
+            return []
+
+    def record_run(self, verdict: Optional[str], members: Sequence[str], events: Sequence[RunEvent]) -> None:
+        """Record the end of a run that was allowed to change the cluster."""
+        now = self._store.clock()
+        made = [event for event in events if event["event"] in _CHANGES]
+
+        def change(state: State) -> None:
+            state.ran = now.seconds
+            state.members = list(members) or state.members
+            state.left.update({event["node"] or "": now.seconds for event in events if event["event"] == "left"})
+            if made:
+                state.changed = now.seconds
+            if verdict:
+                state.verdict = LastVerdict(verdict, now.seconds)
+
+        self._store.update(change, now)
+        if self._store.file and made:
+            self._store.file.write_history(lambda folder: _append(folder, made))
+
+
+def _read(lines: Sequence[bytes]) -> Iterator[Change]:
+    oldest = iso_time(time.time() - _DAYS * 86400)
+    for line in lines:
+        try:
+            change = json.loads(line)
+        except (ValueError, RecursionError):
+            continue
+        if isinstance(change, dict) and str(change.get("time", "")) >= oldest:
+            shown: dict[str, Any] = {key: change.get(key) for key in Change.__annotations__}
+            yield cast(Change, shown)
+
+
+def _append(folder: str, events: Sequence[RunEvent]) -> None:
+    """Append the events, each with the time and the process that made them.
+
+    :raises OSError: the file cannot be written.
+    """
+    run = {"time": iso_time(time.time()), "run": f"{os.getpid()}@{socket.gethostname()}"}
+    lines = "".join(json.dumps({**run, **event}, separators=(",", ":")) + "\n" for event in events).encode()
+    path = os.path.join(folder, _NAME)
+    file = open_private(path)
+    try:
+        size = os.fstat(file).st_size
+        if size <= _LARGEST:
+            os.pwrite(file, lines, size)
+            return
+        newer_half = os.pread(file, size, size // 2).partition(b"\n")[2]
+    finally:
+        os.close(file)
+    replace_file(path, newer_half + lines)

@@ -1,0 +1,104 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The state that the runs of one topology share, assembled from its parts."""
+
+from __future__ import annotations
+
+import logging
+from typing import Callable, NamedTuple, Optional, Sequence
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import MemorySeen
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.absence import AbsenceTracker
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.claims import (
+    ForeignClaims,
+    ReadClaims,
+    read_claims,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment, now, utc
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError, folder_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.intents import TableState
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.pause import PauseSwitch
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.prune_budget import PruneBudget
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.run_log import RunLog
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateFile, StateStore
+
+_NO_STATE = "this run knows nothing of earlier ones, and later ones nothing of it: max_prune counts over it alone"
+
+log = logging.getLogger(__name__)
+
+
+class Backend(NamedTuple):
+    """Everything that the state reads or writes outside the process. A replay or a test replaces these."""
+
+    clock: Callable[[], Moment] = now
+    file: Callable[[str, str, Callable[[str], None]], StateFile] = StateFile
+    lock: Callable[[Optional[str], str], ClusterLock] = ClusterLock
+    claims: ReadClaims = read_claims
+
+
+_DISK = Backend()
+
+
+class TopologyState:
+    """The parts of a topology's state. ``problems`` collects their warnings for users.
+
+    :param folder: the topology's own directory. Without one, the state ends with the process.
+    :param lock_timeout: seconds to wait for another run that is changing the cluster.
+    """
+
+    def __init__(
+        self, topology: Topology, folder: Optional[str] = None, lock_timeout: float = 0.0, backend: Backend = _DISK
+    ) -> None:
+        self.problems: list[str] = []
+        self.lock_timeout = lock_timeout
+        file = backend.file(folder, topology.name, self.warn) if folder else None
+        self.store = StateStore(topology.name, file, backend.clock, self.warn)
+        self.lock = backend.lock(folder, utc(backend.clock().wall))
+        self.absence = AbsenceTracker(self.store, topology)
+        self.claims = ForeignClaims(folder, backend.claims, backend.clock, self.warn)
+        self.pause = PauseSwitch(self.store, topology.paused_until)
+        self.prune_budget = PruneBudget(self.store)
+        self.run_log = RunLog(self.store)
+        self.table = TableState(self.store)
+        self._retries_file = file is not None
+
+    @property
+    def folder(self) -> Optional[str]:
+        """The topology's own directory, or None if nothing outlives this process."""
+        return self.store.file.folder if self.store.file else None
+
+    def summary(self, members: Sequence[str]) -> MemorySeen:
+        """Return the result key ``memory``."""
+        return {
+            "folder": self.folder,
+            "missing": self.absence.missing_since(members),
+            "paused": self.pause.reason(),
+            "changed": self.run_log.last_change_time(),
+        }
+
+    def warn(self, text: str) -> None:
+        if text not in self.problems:
+            self.problems.append(text)
+
+    def take_problems(self) -> Sequence[str]:
+        """Return the problems of this run. The next run of a loop retries the file and reports them again."""
+        found = list(self.problems)
+        if self._retries_file:
+            self.problems.clear()
+        return found
+
+
+def open_state(
+    topology: Topology, given: Optional[str], lock_timeout: float = 0.0, backend: Backend = _DISK
+) -> TopologyState:
+    """Open the state in the directory that the option ``memory`` gives. An unusable directory is only a warning."""
+    try:
+        state = TopologyState(topology, folder_of(given, topology), lock_timeout, backend)
+    except StateError as error:
+        state = TopologyState(topology, backend=backend)
+        state.warn(f"{error}; {_NO_STATE}")
+    log.debug("state directory is %s", state.folder or "not used")
+    return state
