@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""TLS below the distribution protocol, as ``inet_tls_dist`` speaks it. It does no I/O: bytes in, bytes out.
+"""TLS under the distribution protocol, as ``inet_tls_dist`` uses it. No I/O: bytes in, bytes out.
 
-Not asyncio's own, which makes a second deadline and a large buffer for each connection, and hides what the peer says.
+The TLS layer of asyncio would add a second deadline and a large buffer to each connection, and hide the peer's alerts.
 """
 
 from __future__ import annotations
@@ -40,11 +40,11 @@ _OWN_CERTIFICATE = "driver_config.tls.client_cert and client_key"
 
 @dataclass(frozen=True)
 class Tls:
-    """What TLS with all members of a topology takes.
+    """The TLS settings for all members of a topology.
 
-    :param context: it verifies certificates or does not, and leaves the host name to us.
-    :param check_hostname: whether a verified certificate has to be one for the host in the member's name.
-    :param has_certificate: whether the context has one of our own to show.
+    :param context: may verify certificates, but never checks the host name.
+    :param check_hostname: whether a verified certificate has to match the host in the member's name.
+    :param has_certificate: whether the context has a client certificate.
     """
 
     context: ssl.SSLContext
@@ -76,15 +76,14 @@ class TlsStream:
         self._beginning = b""
 
     def start(self) -> bytes:
-        """The first bytes to send."""
+        """Return the first bytes to send."""
         self.feed(b"")
         return self.unsent()
 
     def feed(self, data: bytes) -> bytes:
-        """
-        :param data: what the member sent.
-        :returns: the decrypted data; none before the handshake is done and ``open`` is true.
-        :raises TlsFailed: one of the two rejects the other.
+        """Process bytes from the member, and return the decrypted data, which is empty until ``open`` is true.
+
+        :raises TlsFailed: either side rejects the other.
         """
         self._beginning += data[: 2 - len(self._beginning)]
         self._incoming.write(data)
@@ -100,9 +99,9 @@ class TlsStream:
             raise TlsFailed(self._why(error)) from None
 
     def seal(self, data: bytes) -> bytes:
-        """What to send so that the member reads ``data`` inside. Only once it is open.
+        """Encrypt data for the member, once the session is open.
 
-        :raises TlsFailed: TLS has come to its end meanwhile.
+        :raises TlsFailed: the session has ended.
         """
         try:
             self._object.write(data)
@@ -111,11 +110,11 @@ class TlsStream:
         return self.unsent()
 
     def unsent(self) -> bytes:
-        """What TLS itself has to send, an alert before it fails included."""
+        """Return the bytes that TLS itself has to send, including an alert before a failure."""
         return self._outgoing.read()
 
     def _read(self) -> bytes:
-        """All that is whole by now."""
+        """Return the data of all complete records."""
         parts = []
         with contextlib.suppress(ssl.SSLWantReadError):
             while not self.ended:
@@ -167,7 +166,7 @@ class TlsStream:
 
 
 def names_of(certificate: Mapping[str, Any]) -> list[str]:
-    """The hosts that a certificate is for.
+    """Return the hosts that a certificate is valid for.
 
     :param certificate: as ``SSLObject.getpeercert`` returns it, so that it is a verified one.
     """
@@ -178,11 +177,10 @@ def names_of(certificate: Mapping[str, Any]) -> list[str]:
 
 
 def is_for(names: list[str], host: str) -> bool:
-    """Whether a certificate for ``names`` is one for ``host``: RFC 6125, section 6.4, with a wildcard for the whole
-    first label only.
+    """Return True if ``host`` matches ``names`` by RFC 6125, section 6.4. A wildcard must be the whole first label.
 
-    OpenSSL would take an IP address only from a name of that kind; ``inet_tls_dist`` takes it only from a DNS name.
-    What the members take of each other has to be good enough here.
+    OpenSSL matches an IP address only against IP entries, and ``inet_tls_dist`` only against DNS entries. Both are
+    accepted here, so that certificates that members accept from each other work.
     """
     address = _address(host)
     if address is not None:

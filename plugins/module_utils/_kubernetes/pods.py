@@ -12,8 +12,8 @@ from typing import Any, Mapping, Optional
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest, list_all
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import LABEL
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
 
 _POD_NAME = re.compile(rf"{LABEL}(?:\.{LABEL})*")
 _PAGE = 100

@@ -12,8 +12,8 @@ from __future__ import annotations
 from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Phase
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_text
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import same_text
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import (

@@ -13,7 +13,7 @@ import time
 from typing import AbstractSet, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import shared
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import that_count

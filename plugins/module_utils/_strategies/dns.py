@@ -8,17 +8,17 @@ from __future__ import annotations
 from functools import partial
 from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import (
     Ip,
     Prefix,
     ip_of,
     may_stand_for,
-    name_of,
     prefixes_in,
     stands_for,
     text_of,
     why_no_host,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Optional, Sequence
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_text, usable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of, same_text, usable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (

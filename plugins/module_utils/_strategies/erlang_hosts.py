@@ -15,12 +15,13 @@ from typing import Any, Iterator, Mapping, Optional, Sequence, Tuple, Union
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import decode_file
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_text
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     DiscoveryError,
     OptionError,
     UnreachableError,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name, same_text
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
     Option,

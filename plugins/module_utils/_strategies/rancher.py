@@ -17,8 +17,9 @@ from typing import Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import within
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import ip_of, text_of, why_no_host
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import ip_of, name_of, text_of, why_no_host
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     NODE_STATES,
     NOT_READY,

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from typing import Any, Mapping
 
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_address, same_text
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_name, same_address, same_text
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_name
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NODE_STATES, READY, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions
 

@@ -18,6 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.rep
     Status,
     host_of,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
     ETCD,
@@ -27,7 +28,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
     Entry,
     MemberTable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
 
 _TRIED = ("3.4.", "3.5.")
 

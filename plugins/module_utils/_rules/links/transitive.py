@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Iterator, Mapping, Optional, Sequence
+from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
@@ -70,17 +70,17 @@ class Transitive(Rules):
         yield from reach_out(node, lacking, observation)
 
 
-class MeshIsland:
-    """Its nodes in the order of their names, those that lack links, and which of them must leave and rejoin for it to
-    be whole. The ``sound`` ones are all others."""
+class MeshIsland(NamedTuple):
+    """One island of a mesh.
 
-    def __init__(
-        self, names: Sequence[str], sound: Sequence[str], lacking: Sequence[str] = (), rejoining: Sequence[str] = ()
-    ) -> None:
-        self.names = names
-        self.sound = sound
-        self.lacking = lacking
-        self.rejoining = rejoining
+    ``names``: its nodes, sorted. ``lacking``: the nodes that lack links. ``rejoining``: the nodes that must leave and
+    rejoin to complete the island. ``sound``: the nodes that need not rejoin.
+    """
+
+    names: Sequence[str]
+    sound: Sequence[str]
+    lacking: Sequence[str] = ()
+    rejoining: Sequence[str] = ()
 
 
 def merges(found: Sequence[MeshIsland], hub: Optional[str]) -> Iterator[Action]:

@@ -18,8 +18,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_
     ListRequest,
     list_all,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import canonical
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
     GONE_PHASES,

@@ -9,7 +9,7 @@ from typing import Any, Callable, Mapping, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.transport import PORT_FORWARD
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.node_transports import PORT_FORWARD
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import settled
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import TLS
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError

@@ -59,7 +59,7 @@ class BeamMembers:
         """
         if retry_unreachable:
             self._unreachable = {}
-            self._opener.renew()
+            self._opener.transport.renew()
         names = frozenset(node.name for node in desired)
         views = await self.views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
@@ -118,7 +118,7 @@ class BeamMembers:
         for connection in self._connections.values():
             connection.close()
         self._connections.clear()
-        await self._opener.close()
+        await self._opener.transport.close()
 
     async def _view(self, node: Node, slots: asyncio.Semaphore) -> Optional[View]:
         try:

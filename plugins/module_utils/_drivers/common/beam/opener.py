@@ -11,8 +11,9 @@ from typing import Any, Mapping, Sequence
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Phase
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import cookie_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.transport import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.node_transports import (
     PORT_FORWARD,
+    PortForwardTransport,
     Transport,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
@@ -60,12 +61,13 @@ class Opener:
         self._config = topology.driver_config
         self._cookies = spellings_of(cookie_of(self._config))
         self._tls = tls_of(self._config)
-        self._transport = _transport_of(topology)
+        forwards = self._config["transport"] == PORT_FORWARD
+        self.transport = PortForwardTransport(topology.source) if forwards else Transport()
 
     async def look_up(self, nodes: Sequence[Node]) -> None:
         """Look up the ports of nodes that are about to be opened, with one query for each shared epmd."""
         if not self._config["port"]:
-            await self._transport.look_up(nodes, self._config["epmd_port"])
+            await self.transport.look_up(nodes, self._config["epmd_port"])
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
         """Connect to a node, trying each spelling of the cookie.
@@ -84,16 +86,8 @@ class Opener:
                 raise CookieRejected(_QUOTE_IT) from None
             raise
 
-    def renew(self) -> None:
-        """Discard cached data that may be stale in a new round."""
-        self._transport.renew()
-
-    async def close(self) -> None:
-        """Close what remains when all connections are closed."""
-        await self._transport.close()
-
     async def _open_with(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        return await self._transport.open(
+        return await self.transport.open(
             node,
             cookie=cookie,
             port=self._config["port"],
@@ -103,21 +97,6 @@ class Opener:
             tls=self._tls,
             timeout=self._config["timeout"],
         )
-
-
-def _transport_of(topology: Topology) -> Transport:
-    """Create the topology's transport.
-
-    :raises MissingLibraryError: this Python lacks a library that the transport needs.
-    """
-    if topology.driver_config["transport"] == PORT_FORWARD:
-        # Imported here because it loads the Kubernetes and WebSocket libraries.
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.pod_transport import (
-            PortForwardTransport,
-        )
-
-        return PortForwardTransport(topology.source)
-    return Transport()
 
 
 def phases_of(config: Mapping[str, Any]) -> Sequence[Phase]:

@@ -7,8 +7,7 @@ from functools import partial
 from ipaddress import IPv6Network
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import (
     Prefix,
     ip_of,
     prefixes_in,
@@ -17,6 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.names impo
     text_of,
     why_no_host,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns, kubernetes_dns
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import service_of
 from hypothesis import given

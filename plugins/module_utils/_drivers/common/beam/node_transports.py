@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The transport that reaches members through Kubernetes port-forwards."""
+"""The ways to reach Erlang nodes: directly, or through Kubernetes port-forwards."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import asyncio
 import socket
 from typing import Any, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.transport import Transport
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import EpmdUnreachable, NodeUnreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address
@@ -32,11 +32,82 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
     PortForwardError,
     UnreachableError,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
 
+PORT_FORWARD = "port_forward"
+_LOOK_UP = 1.0
+"""Time limit of the batched epmd look-up, after which each node is asked alone."""
+_MOST_ADDRESSES = 16
 _LOCALHOST = "127.0.0.1"
 """The address of a port-forward's far end, inside the pod's network."""
+
+
+class Transport:
+    """Direct connections. A subclass reaches members in another way."""
+
+    def __init__(self) -> None:
+        self._ports: dict[str, int] = {}
+
+    async def look_up(self, nodes: Sequence[Node], epmd_port: int) -> None:
+        """Query each epmd that several of these nodes share once, for the ports of all of them.
+
+        :meth:`open` looks up any port that is still missing, and reports errors. Each answer is used for one connection
+        only, since a restarted node has another port.
+        """
+        by_host: dict[str, list[Node]] = {}
+        for node in nodes:
+            by_host.setdefault(node.address or _host(node), []).append(node)
+        shared = [host for host, on_host in by_host.items() if len(on_host) > 1]
+        found = await asyncio.gather(*(_ports(host, epmd_port) for host in shared))
+        self._ports = {
+            node.name: ports[_alive(node)]
+            for host, ports in zip(shared, found)
+            for node in by_host[host]
+            if _alive(node) in ports
+        }
+
+    async def open(
+        self, node: Node, *, timeout: float, cookie: str, port: Optional[int], **options: Any
+    ) -> NodeConnection:
+        """Connect to a node.
+
+        :param options: the other parameters of :meth:`NodeConnection.open`.
+        :raises UnreachableError: it cannot be reached.
+        """
+        port = port or self._ports.pop(node.name, None)
+        return await NodeConnection.open(
+            node.name, node.address, others=_others(node), timeout=timeout, cookie=cookie, port=port, **options
+        )
+
+    def renew(self) -> None:
+        """Discard cached data that may be stale in a new round."""
+
+    async def close(self) -> None:
+        """Close what remains when all connections are closed."""
+
+
+async def _ports(host: str, epmd_port: int) -> dict[str, int]:
+    try:
+        return dict(await epmd.names(host, epmd_port, _LOOK_UP))
+    except UnreachableError:
+        return {}
+
+
+def _others(node: Node) -> list[str]:
+    """Return all addresses that the source has for a node."""
+    given = node.attributes.get(ADDRESSES)
+    if not isinstance(given, (list, tuple)):
+        return []
+    return [address for address in given[:_MOST_ADDRESSES] if isinstance(address, str)]
+
+
+def _alive(node: Node) -> str:
+    return node.name.partition("@")[0]
+
+
+def _host(node: Node) -> str:
+    return node.name.partition("@")[2]
 
 
 class PortForwardTransport(Transport):
