@@ -83,7 +83,7 @@ class World:
     def loop(self, seconds: float) -> History:
         history = History("chat", False, lambda _event: None)
         pace = Pace(duration=seconds, interval=INTERVAL)
-        run(Loop(self.reconciler(history.record), history, self.topology.source, 5, pace).go_on())
+        run(Loop(self.reconciler(history.record), history, self.topology.source, 5, pace).run())
         return history
 
     async def single_runs(self, seconds: float) -> list[RunRecord]:
@@ -138,7 +138,7 @@ def test_a_day_of_single_runs_prunes_nobody(members: int) -> None:
     records = run(world.single_runs(A_DAY))
     assert len(records) == A_DAY / A_MINUTE
     assert not any(record.changed for record in records)
-    reasons = {refused["reason"] for record in records[::20] for refused in record.done()["refused"]}
+    reasons = {refused["reason"] for record in records[::20] for refused in record.membership_result()["refused"]}
     assert reasons <= {"not_yet", "max_prune"}
     assert reasons
 
@@ -159,7 +159,7 @@ def test_answers_that_differ_within_a_run_connect_their_union() -> None:
         await world.reconciler(record).converge(False, 1)
 
     run(one_run())
-    result = record.done()
+    result = record.membership_result()
     assert result["status"] == "partial"
     assert "each have a node that the other lacks" in result["reasons"][0]
     assert len(result["desired"]) > SAMPLE
@@ -180,7 +180,7 @@ def test_a_cache_that_outlives_the_run_confirms_nothing_and_says_the_way_out() -
     world.source.ends = -1.0
     record = RunRecord("chat", False)
     run(_converge(world, record))
-    result = record.done()
+    result = record.membership_result()
     assert {refused["reason"] for refused in result["refused"]} == {"unconfirmed"}
     assert any("a cache may have given an old answer" in warning for warning in record.warnings)
 

@@ -18,15 +18,7 @@ from typing import Any
 import kubernetes_validate
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner import other_membership as table
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner import prune
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules import base
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import (
-    exclusive,
-    joins_alone,
-    pairwise,
-    transitive,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import parse as hosts_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.events_shown import shown as event_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
@@ -205,13 +197,9 @@ def _manifest(block: Block, ansible: Ansible) -> None:
 
 
 def _refused(block: Block, ansible: Ansible) -> None:
-    planner = "".join(
-        Path(str(part.__file__)).read_text()
-        for part in (prune, table, base, pairwise, transitive, exclusive, joins_alone)
-    )
     for entry in _data(block)["refused"]:
         assert set(entry) == {"node", "action", "reason"}
-        assert f'"{entry["reason"]}"' in planner, entry
+        assert entry["reason"] in {reason.value for reason in Reason}, entry
 
 
 def _event_lines(block: Block, ansible: Ansible) -> None:

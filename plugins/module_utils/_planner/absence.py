@@ -23,7 +23,7 @@ _MOST_LISTS = 4096
 _MOST_RETURNS = 100
 
 
-def that_count(passed: float, period: float) -> float:
+def counted_seconds(passed: float, period: float) -> float:
     """The seconds between two looks that count for a member that has to be missing for a period."""
     return min(max(0.0, passed), period / _GAP)
 
@@ -111,7 +111,7 @@ class Absences:
             # Two lists that share nothing may be of two clusters whose topologies have one name.
             self.looks = looks = Looks(sampled_until=looks.sampled_until, proof=looks.proof)
         if looks.last is not None:
-            looks.counted += that_count(now - looks.last, self._period)
+            looks.counted += counted_seconds(now - looks.last, self._period)
         looks.last, looks.answers = now, discovery.answers
         for name in looks.listed - discovery.names:
             looks.missing[name] = Missing(looks.counted, now)
@@ -184,6 +184,5 @@ class Absences:
         return self._lacks(one, other.name) and self._lacks(other, one.name)
 
     def _lacks(self, one: Return, other: str) -> bool:
-        """Whether a look that missed the one listed the other. A list begins when it changes, and so did the one's
-        absence."""
+        """Return True if any poll listed ``other`` while ``one`` was absent. An absence always starts a new list."""
         return any(one.since <= listed.at < one.back and other in listed.names for listed in self.looks.lists)

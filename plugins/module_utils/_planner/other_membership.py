@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the planner leaves alone if members keep a table of their own: there a link does not decide who is a member.
+"""The refusals for a link driver whose members keep their own member table, so that links do not decide membership.
 
 One member with a table is enough for the whole mesh. A node that leaves by link is a partition for the others in the
 table (measured on RabbitMQ 3.10: ``global:disconnect()`` on a member, and its app has to be restarted). A link to a

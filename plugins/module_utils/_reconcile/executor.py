@@ -110,7 +110,7 @@ class Executor:
                     report(action, Unknown("the driver did not report the outcome"))
         finally:
             outcomes = {action: reported[action] for action in stage if action in reported}
-            record.did(outcomes)
+            record.record_outcomes(outcomes)
             self._record_outcomes(outcomes, now())
         return outcomes
 

@@ -23,7 +23,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.regis
 _OVERTIME = 120.0
 """Seconds for the last run to finish after the duration is over."""
 HEARTBEAT = 300.0
-"""Seconds from one sign of life to the next."""
+"""Seconds between two ``alive`` events."""
 
 
 def keep_whole(
@@ -32,7 +32,7 @@ def keep_whole(
     """Converge repeatedly for ``pace.duration`` seconds.
 
     :param emit: see :class:`History`.
-    :returns: the result of ``membership``: the picture of the last run, and the events of all runs.
+    :returns: the result of ``membership``: the state after the last run, and the events of all runs.
     :raises OptionError: ``max_rounds`` is less than 1.
     :raises RoundError: the last run was aborted, or the loop was interrupted.
     """
@@ -40,7 +40,7 @@ def keep_whole(
     history = History(topology.name, full, emit, state.run_log.verdict if state else None)
 
     def rounds(reconciler: Reconciler) -> Coroutine[Any, Any, None]:
-        return Loop(reconciler, history, topology.source, max_rounds, pace).go_on()
+        return Loop(reconciler, history, topology.source, max_rounds, pace).run()
 
     return run(topology, history.record, rounds, lambda: Returned(history.result(), history.warnings), state)
 
@@ -56,31 +56,32 @@ class Loop:
         self._retries = Retries()
         self._has_worked = False
 
-    async def go_on(self) -> None:
-        """
+    async def run(self) -> None:
+        """Converge repeatedly until the duration is over.
+
         :raises RoundAborted: the last run was aborted, or did not finish in time.
         """
-        self._history.say("started", self._pace.text)
-        heartbeat = asyncio.ensure_future(self._give_signs_of_life())
+        self._history.announce("started", self._pace.text)
+        heartbeat = asyncio.ensure_future(self._heartbeat())
         why = "interrupted"
         try:
-            await self._until_the_end()
+            await self._run_with_deadline()
             why = "its time is over"
         except RoundAborted:
             why = "it failed"
             raise
         finally:
             heartbeat.cancel()
-            self._history.say("ended", f"{why}; {self._history.state}; {self._history.deeds}")
+            self._history.announce("ended", f"{why}; {self._history.status}; {self._history.totals}")
 
-    async def _give_signs_of_life(self) -> None:
+    async def _heartbeat(self) -> None:
         while True:
             await asyncio.sleep(HEARTBEAT)
-            self._history.say("alive", self._history.state)
+            self._history.announce("alive", self._history.status)
 
-    async def _until_the_end(self) -> None:
+    async def _run_with_deadline(self) -> None:
         try:
-            await asyncio.wait_for(self._watched(), self._pace.duration + _OVERTIME)
+            await asyncio.wait_for(self._run_with_watch(), self._pace.duration + _OVERTIME)
         except asyncio.TimeoutError:
             raise RoundAborted(
                 f"the last round was not over {_OVERTIME:g} s after the duration of {self._pace.duration:g} s"
@@ -90,11 +91,11 @@ class Loop:
         if self._history.problem:
             raise RoundAborted(self._history.problem)
 
-    async def _watched(self) -> None:
+    async def _run_with_watch(self) -> None:
         if not self._pace.watch:
-            await self._run_after_run()
+            await self._repeat()
             return
-        running = asyncio.ensure_future(self._run_after_run())
+        running = asyncio.ensure_future(self._repeat())
         watching = asyncio.ensure_future(watch(self._source, self._changed.set, self._history.note))
         try:
             await asyncio.wait({running, watching}, return_when=asyncio.FIRST_COMPLETED)
@@ -105,18 +106,18 @@ class Loop:
                 with contextlib.suppress(asyncio.CancelledError):
                     await task
 
-    async def _run_after_run(self) -> None:
+    async def _repeat(self) -> None:
         now = asyncio.get_running_loop().time
         end = now() + self._pace.duration
         while True:
             began = now()
             self._changed.clear()
-            await self._run()
+            await self._run_once()
             due = min(began + self._pause(), end)
             if await wait_until_due(self._changed, began, due) >= end:
                 return
 
-    async def _run(self) -> None:
+    async def _run_once(self) -> None:
         problem = self._history.problem
         self._reconciler.record = self._history.next_run()
         try:

@@ -244,7 +244,7 @@ class Reconciler:
     def _record_first_draft(self, draft: Snapshot) -> None:
         discovery, _earlier, observation, planned = draft
         self.record.came_back(self._state.run_log.departures(observation.alive - discovery.names))
-        self.record.saw(discovery, observation, planned, self.driver.rules)
+        self.record.record_plan(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.views:
             raise RoundAborted(
                 f"none of the {len(discovery.nodes)} desired nodes answered, {self.record.changed_clause}: "
@@ -304,7 +304,7 @@ class Reconciler:
     def _decide(self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation) -> Snapshot:
         """Make a final plan, and record and log it."""
         final = self._plan(discovery, earlier, observation, is_final=True)
-        self.record.saw(discovery, final.observation, final.plan, self.driver.rules)
+        self.record.record_plan(discovery, final.observation, final.plan, self.driver.rules)
         log_plan(final.plan)
         return final
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run: its rounds with the topology's own source and driver, from the beginning to the result."""
+"""The entry points of a run: they set up the source and the driver, run the reconciler, and return the result."""
 
 from __future__ import annotations
 
@@ -58,7 +58,9 @@ def inspect(
                 sight = Sight(topology.source.strategy, phases, record.discovery, record.observation, plan)
                 explanation["story"] = story(node, sight, await _resolve(node, sight))
 
-    return run(topology, record, work, lambda: Returned({**record.inspected(), **explanation}, record.warnings), state)
+    return run(
+        topology, record, work, lambda: Returned({**record.info_result(), **explanation}, record.warnings), state
+    )
 
 
 async def _resolve(node: str, sight: Sight) -> Mapping[str, str]:
@@ -99,7 +101,7 @@ def converge(
         topology,
         record,
         lambda reconciler: reconciler.converge(check_mode, max_rounds),
-        lambda: Returned(record.done(), record.warnings),
+        lambda: Returned(record.membership_result(), record.warnings),
         state,
     )
 
@@ -125,9 +127,7 @@ def failing_on(words: Collection[str], run: Callable[[], Returned]) -> Returned:
 
 
 def check_rounds(max_rounds: int) -> None:
-    """
-    :raises OptionError: ``max_rounds`` is less than 1, so that nothing would ever be done.
-    """
+    """Raise OptionError if ``max_rounds`` is less than 1, because nothing would ever be done."""
     if max_rounds < 1:
         raise OptionError("max_rounds", f"{max_rounds!r} is less than 1")
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The history of a loop: the picture of its last run, and the events of all its runs."""
+"""The history of a loop: the result of its last run, and the events of all its runs."""
 
 from __future__ import annotations
 
@@ -27,26 +27,26 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit, run_event, with_time
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import (
-    COME_AND_GO,
+    FLAPPING,
     MOST_KEPT,
     Earlier,
     RunRecord,
 )
 
 _EMITTED_AGAIN_AFTER = 3600.0
-"""Seconds after which such a refusal is emitted again."""
+"""Seconds after which a flapping refusal is emitted again."""
 
 _Key = Tuple[str, Optional[str], str]
 
 
 class History:
-    """
-    :param emit: called with each event as it happens: a dict with ``time`` (ISO 8601, UTC), ``event``, ``node``,
-        ``reason`` and ``observer``. In addition to those of a run there are ``lost`` and ``back``, see
-        :class:`Presence`, and without a node ``round_failed`` for a run that was aborted, ``recovered`` for the first
-        one after it that was not, ``watch`` for a message of the watch, ``memory`` for a problem with it and its end,
-        and those of :meth:`say`.
-    :param verdict: that of the run before, if it is known.
+    """Accumulates the runs of a loop, and emits each event when it happens.
+
+    A loop has the events of a run, ``lost`` and ``back`` (see :class:`Presence`), and these without a node:
+    ``round_failed`` for an aborted run, ``recovered`` for the next run that is not aborted, ``watch`` for a message of
+    the watch, ``memory`` when a problem with the state directory begins or ends, and those of :meth:`announce`.
+
+    :param verdict: the verdict of the run before the loop, if known.
     """
 
     def __init__(self, topology: str, full: bool, emit: Emit, verdict: Optional[str] = None) -> None:
@@ -72,15 +72,13 @@ class History:
 
     def next_run(self) -> RunRecord:
         """Begin a new record, which is compared with the end of the last run."""
-        self.record = RunRecord(self._topology, self._full, earlier=self.record.left)
+        self.record = RunRecord(self._topology, self._full, earlier=self.record.for_next_run)
         return self.record
 
     def run_ended(self, problem: Optional[str], state_problems: Sequence[str] = ()) -> None:
-        """
-        :param problem: why the run was aborted, if it was.
-        """
-        done = self.record.done()
-        # A run that was interrupted before its first discovery must not replace the picture of the one before it.
+        """Add the current run. ``problem`` is why it was aborted, if it was."""
+        done = self.record.membership_result()
+        # A run that was interrupted before its first discovery must not replace the previous result.
         if self.record.discovery or not self._last:
             self._last, self._last_warnings = done, self.record.warnings
         self._rounds += done["rounds"]
@@ -103,14 +101,14 @@ class History:
         """Add a message of the watch."""
         self._add_event(run_event("watch", None, text))
 
-    def say(self, event: str, text: str) -> None:
-        """Emit a line about the loop itself. The result does not keep it: there it would take the place of events."""
+    def announce(self, event: str, text: str) -> None:
+        """Emit an event about the loop itself. The result omits it, because it would displace other events."""
         self._emit(with_time(run_event(event, None, text)))
 
     @property
-    def state(self) -> str:
-        """How the topology is, in a few words."""
-        last = self._last or self.record.done()
+    def status(self) -> str:
+        """The verdict and the number of responding nodes, in a few words."""
+        last = self._last or self.record.membership_result()
         if not last["verdict"]:
             return "nothing is known yet"
         answering = len(set(last["desired"]) - last["unreachable_nodes"].keys())
@@ -118,13 +116,13 @@ class History:
         return f"{last['verdict']}{nodes}"
 
     @property
-    def deeds(self) -> str:
-        """What was done since the beginning, in a few words."""
+    def totals(self) -> str:
+        """The changes since the start of the loop, in a few words."""
         return f"connected {self._number_of[CONNECT]}, pruned {self._number_of[PRUNE]} in {self._rounds} rounds"
 
     def result(self) -> MembershipResult:
         """The result of ``membership``, with a ``time`` in each event."""
-        last = self._last or self.record.done()
+        last = self._last or self.record.membership_result()
         connected, pruned = list(self._connected), list(self._pruned)
         return {
             **last,
@@ -156,9 +154,9 @@ class History:
         self._outstanding = lasting
 
     def _is_news(self, event: RunEvent) -> bool:
-        if event["reason"] not in COME_AND_GO:
+        if event["reason"] not in FLAPPING:
             return True
-        # A source of samples concerns all its nodes, so this is emitted once for all of them.
+        # Partial DNS answers concern all nodes, so this is emitted once for all of them.
         about = event["node"] if event["reason"] != Reason.SAMPLES else event["reason"]
         now = time.monotonic()
         self._emitted_at = {key: at for key, at in self._emitted_at.items() if at > now - _EMITTED_AGAIN_AFTER}
@@ -190,8 +188,8 @@ class History:
 class Presence:
     """Detects the nodes that stop answering from one run to the next, and those that answer again.
 
-    A node that is terminating or no longer listed may go without a word. While no node answers, nothing is known of any
-    of them: the fault may be on this side.
+    A node that is terminating or no longer listed causes no event. Nor does a run in which no node answers, because
+    the fault may be on the controller's side.
     """
 
     def __init__(self) -> None:

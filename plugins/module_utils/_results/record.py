@@ -51,14 +51,14 @@ MOST_KEPT = 1000
 SUMMARY_ABOVE = 50
 """Above this number of views, only those that differ from the whole cluster are returned, unless ``full`` is set."""
 
-COME_AND_GO = (Reason.NOT_YET, Reason.SAMPLES)
-"""Reasons of refusals that come and go with the answers of a source."""
+FLAPPING = (Reason.NOT_YET, Reason.SAMPLES)
+"""The reasons of refusals that flap with the answers of a source."""
 
 _NOT_ASKED = Discovery.failed(["the source was not asked"])
 
 
 class Earlier(NamedTuple):
-    """What an earlier run left: its last islands and its last verdict, each None if it is not known."""
+    """The last islands and the last verdict of an earlier run, each None if unknown."""
 
     islands: Optional[Sequence[Sequence[str]]] = None
     verdict: Optional[str] = None
@@ -74,7 +74,7 @@ class RunRecord:
 
     ``discovery``, ``observation``: the newest ones. ``lock_holder``: the other run that is changing the cluster.
 
-    :param earlier: what this run is compared with. Without it that is its own first observation.
+    :param earlier: the baseline for this run's events. The default is the run's own first observation.
     :param emit: receives an event when the run has been waiting for a long time.
     """
 
@@ -119,7 +119,7 @@ class RunRecord:
         finally:
             self._timings[phase] = self._timings.get(phase, 0.0) + time.monotonic() - start
 
-    def saw(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
+    def record_plan(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
         self.discovery, self.observation, self._plan, self._rules = discovery, observation, plan, rules
         self.events.saw(discovery.names, observation, plan)
         if self._before is None:
@@ -133,10 +133,7 @@ class RunRecord:
             self._warnings.append(text)
 
     def came_back(self, names: Mapping[str, str]) -> None:
-        """Record the undesired members that had left already.
-
-        :param names: each with the time at which it left.
-        """
+        """Record the undesired members that had left already, each with the time at which it left."""
         self.events.returned = {
             name: f"it left at {when} and came back: something connects it again, its own software say (policy.fence "
             "keeps out a node that is pruned)"
@@ -155,19 +152,19 @@ class RunRecord:
         self.rounds = number
         self._under_way = False  # the new round plans it again
 
-    def did(self, outcomes: Mapping[Action, Outcome]) -> None:
-        """Record what became of the actions of a stage, those that were not begun left out."""
+    def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
+        """Record the outcomes of the actions of a stage that were started."""
         self.events.did(outcomes)
         stage = self._steps[-1]["stage"] + 1 if self._steps else 1
         for action, outcome in outcomes.items():
             self._steps.append(_step(stage, action, outcome))
             if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change):
-                self._did(action)
+                self._record_change(action)
             if not isinstance(outcome, Done):
                 self.warn(_unfinished(action, outcome))
         self._under_way |= any(not isinstance(outcome, (Done, Failed)) for outcome in outcomes.values())
 
-    def _did(self, action: Action) -> None:
+    def _record_change(self, action: Action) -> None:
         if action.kind != PRUNE:
             self._connected.append(action)
             return
@@ -176,8 +173,8 @@ class RunRecord:
             self.warn(f"{action.node} was pruned: {action.detail}")
 
     @property
-    def left(self) -> Earlier:
-        """For the next run. What this one did not see is as before."""
+    def for_next_run(self) -> Earlier:
+        """The baseline for the next run. What this run did not observe is carried over."""
         return Earlier(self.events.islands, self._settled_verdict or self._verdict_before)
 
     @property
@@ -215,7 +212,7 @@ class RunRecord:
     def _unreachable(self) -> dict[str, str]:
         return {name: why.reason for name, why in sorted(self.observation.unreachable.items())}
 
-    def inspected(self) -> InfoResult:
+    def info_result(self) -> InfoResult:
         """The result of ``membership_info``: the current state, and the plan that would heal it."""
         plan = self._plan or Plan()
         actions: list[PlannedAction] = [
@@ -230,7 +227,7 @@ class RunRecord:
             "changing": self.lock_holder,
         }
 
-    def done(self) -> MembershipResult:
+    def membership_result(self) -> MembershipResult:
         """The result of ``membership``, in check mode a prediction; also for a run that ended early."""
         plan = self._plan or Plan()
         actions = self._predicted or Plan((*self._connected, *self._pruned))
@@ -248,7 +245,7 @@ class RunRecord:
 
     @property
     def warnings(self) -> list[str]:
-        """What users are warned of beside either result."""
+        """The warnings that accompany either result."""
         plan = self._plan or Plan()
         discovery = self.discovery or _NOT_ASKED
         texts = list(self._warnings)
@@ -268,7 +265,7 @@ class RunRecord:
 
     @property
     def verdicts(self) -> Sequence[str]:
-        """All verdicts that hold, the one that counts first; none if the run ended before its source answered."""
+        """All verdicts that apply, the main verdict first; empty if the run ended before its source answered."""
         return [one.value for one in verdicts(self.discovery, self.observation, self._plan, self._under_way)]
 
     @property
@@ -277,10 +274,10 @@ class RunRecord:
 
     @property
     def _settled_verdict(self) -> Optional[str]:
-        """The verdict, None where it comes and goes with the answers of the source, and would be told each time."""
+        """The verdict, or None if it flaps with the answers of the source and would cause an event each time."""
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
-        comes_and_goes = outstanding and all(action.reason in COME_AND_GO for action in outstanding)
-        return None if comes_and_goes and self.verdict == Verdict.NOT_WHOLE else self.verdict
+        flaps = outstanding and all(action.reason in FLAPPING for action in outstanding)
+        return None if flaps and self.verdict == Verdict.NOT_WHOLE else self.verdict
 
     def _changes_of_verdict(self) -> Iterator[RunEvent]:
         before, after = self._verdict_before, self._settled_verdict

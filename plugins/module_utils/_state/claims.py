@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import that_count
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import counted_seconds
 from ansible_collections.selfheal.cluster.plugins.module_utils._state import clock as moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
@@ -45,7 +45,7 @@ _PASSING = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.ESTALE)
 class Claim(NamedTuple):
     """A node that another topology claims.
 
-    ``topology``: empty where any may. ``problem``: what users have to know of that topology's file.
+    ``topology``: empty if any topology may claim the node. ``problem``: a warning about that topology's state file.
     """
 
     node: str
@@ -85,9 +85,9 @@ class ForeignClaims:
 def update_own_claims(
     state: State, discovery: Discovery, policy: Policy, gap: Optional[float], cross_checked: bool
 ) -> None:
-    """Claim what the discovery lists, and what it lacks until the topology itself would let that go.
+    """Claim the listed nodes, and keep claiming an unlisted node until this topology would prune it.
 
-    :param gap: the seconds since the look before; None if the discovery does not count against the nodes that it lacks.
+    :param gap: the seconds since the previous poll; None if the discovery does not count against unlisted nodes.
     :param cross_checked: whether the discovery queried the source's cross-check, if there is one.
     """
     lists_all = discovery.authoritative or policy.prune_unauthoritative
@@ -96,7 +96,7 @@ def update_own_claims(
     listed.update((node.name, node.address) for node in discovery.nodes)
     off = {name: state.unlisted.get(name, Unlisted()) for name in state.nodes if name not in listed}
     if gap is not None:
-        passed = that_count(gap, period)
+        passed = counted_seconds(gap, period)
         off = {name: Unlisted(looks + 1, seconds + passed if looks else 0.0) for name, (looks, seconds) in off.items()}
     claimed = [name for name, (looks, seconds) in off.items() if looks < policy.confirmations or seconds < period]
     claimed = claimed[-_MOST_UNLISTED:]
@@ -107,9 +107,9 @@ def update_own_claims(
 def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
     """Yield the claims of other topologies of the same cluster on these nodes.
 
-    Clusters that have nothing to do with each other may have nodes of one name, so that a topology counts only where it
-    has seen, or lists, at least two of these members, and not at other addresses. Of a file that cannot be read nobody
-    knows that, so that it claims all of the nodes if it names one of them, or may have.
+    Unrelated clusters may have nodes of the same name. So a topology counts only if it has observed or lists at least
+    two of these members, and not at other addresses. That is unknown for an unreadable file, which therefore claims
+    all of the nodes if it names, or may have named, one of them.
 
     :param members: all members of the cluster.
     """
@@ -119,7 +119,7 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
         with os.scandir(of_all) as entries:
             places = [entry.path for entry in entries if entry.path != folder]
     except OSError as error:
-        if error.errno in _PASSING:  # the last look has told any other one
+        if error.errno in _PASSING:  # the last state update has reported any other error
             yield from (Claim(name, "", f"memory: {of_all} cannot be listed: {error.strerror}") for name in names)
         return
     own: Optional[State] = None
@@ -140,7 +140,7 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
             continue
         own = own or _own(folder, now)
         is_elsewhere = _is_within(_SAME_TIME, state.looks.last, now) and _are_elsewhere(own.nodes, state.nodes)
-        if not (is_elsewhere or _was_ours(own, state, now)):
+        if not (is_elsewhere or _is_former_self(own, state, now)):
             yield from (Claim(name, state.topology) for name in names & state.nodes.keys())
 
 
@@ -155,9 +155,11 @@ def _own(folder: str, now: Moment) -> State:
         return State()
 
 
-def _was_ours(own: State, other: State, now: Moment) -> bool:
-    """Whether the other is this topology before somebody edited it. It is not if two inventories have a topology of one
-    name each, for parts of the cluster: then both go on having runs."""
+def _is_former_self(own: State, other: State, now: Moment) -> bool:
+    """Return True if the other state belongs to this topology before it was edited.
+
+    Two inventories may each have a topology of the same name for parts of the cluster. Then both continue to run.
+    """
     if own.topology != other.topology or own.began is None or other.ran is None:
         return False
     # When a second inventory has its first run, the first one has had all of its own before that.
@@ -167,7 +169,7 @@ def _was_ours(own: State, other: State, now: Moment) -> bool:
 
 
 def _are_elsewhere(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
-    """Whether all nodes that both list have another address there. One alone may have been started anew."""
+    """Return True if all nodes that both list differ in address. A single node may just have been restarted."""
     both = [(canonical(ours[name]), canonical(theirs[name])) for name in ours.keys() & theirs.keys()]
     known = [pair for pair in both if all(pair)]
     return len(known) > 1 and all(one != other for one, other in known)

@@ -24,22 +24,19 @@ _NAME = "state.json"
 _LARGEST = 64 * 1024 * 1024
 _UNWRITTEN = "until it can be used again, other runs know nothing of what this one does, and absences count anew"
 _BEHIND = 0
-"""The time of a file that lacks what a later run saw. It can be set on a disk that is full."""
+"""The mtime that marks a file as lacking what a later run saw. It can be set even on a full disk."""
 
 
 def read_state(folder: str) -> bytes:
-    """The content of a topology's file.
-
-    :raises OSError: there is none that can be read.
-    """
+    """Return the content of a topology's state file, or raise OSError."""
     with open(os.path.join(folder, _NAME), "rb") as file:
         return file.read(_LARGEST)
 
 
 def was_written_within(seconds: float, folder: str, now: Moment) -> bool:
-    """Whether a run has written a topology's file since, or has tried to. That is no matter of its content."""
+    """Return True if a run wrote the state file, or tried to, within these seconds. The content is not read."""
     try:
-        # The other time of a file is _BEHIND if a run could not write it.
+        # Use ctime, because mtime is _BEHIND if a run could not write the file.
         return now.wall - os.stat(os.path.join(folder, _NAME)).st_ctime < seconds
     except OSError:
         return False

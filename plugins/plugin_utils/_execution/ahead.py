@@ -33,7 +33,7 @@ def expect(variables: Mapping[str, Any]) -> None:
 
 def load_runs() -> None:
     """Load what the modules ``membership`` and ``membership_info`` import only when they run."""
-    for name in ("_reconcile.explain", "_reconcile.pace", "_reconcile.runs"):
+    for name in ("_reconcile.pace", "_reconcile.runs"):
         import_module(f"ansible_collections.selfheal.cluster.plugins.module_utils.{name}")
 
 

@@ -85,7 +85,7 @@ def next_step(
             fail_on,
             lambda: run_to_result(
                 reconciler.inspect if inspect else lambda: reconciler.converge(check_mode, max_rounds),
-                lambda: Returned(record.inspected() if inspect else record.done(), record.warnings),
+                lambda: Returned(record.info_result() if inspect else record.membership_result(), record.warnings),
             ),
         )
     except _Needed as needed:

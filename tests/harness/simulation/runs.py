@@ -68,12 +68,12 @@ class Runs:
     def converge(self, listed: Iterable[str] | Discovery, check: bool = False) -> MembershipResult:
         record = RunRecord("chat", False, check)
         self._run(record, listed, lambda reconciler: reconciler.converge(check, 5))
-        return record.done()
+        return record.membership_result()
 
     def inspect(self, listed: Iterable[str] | Discovery) -> InfoResult:
         record = RunRecord("chat", False)
         self._run(record, listed, Reconciler.inspect)
-        return record.inspected()
+        return record.info_result()
 
     def _run(self, record: RunRecord, listed: Iterable[str] | Discovery, work: Any) -> None:
         found = listed if isinstance(listed, Discovery) else Discovery.complete([Node(name) for name in listed])

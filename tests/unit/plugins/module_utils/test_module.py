@@ -20,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
 
 SECRET = "a-secret-nobody-may-see"
 SPEC = {"topology": {"type": "str", "default": "default"}, "secret": {"type": "str", "no_log": True}}
@@ -108,3 +109,14 @@ def test_ctrl_c_ends_it_cleanly(capsys: pytest.CaptureFixture[str]) -> None:
     finally:
         signal.signal(signal.SIGINT, before)
     assert result["msg"] == "topology 'chat': interrupted before it was done"
+
+
+def test_debug_log_of_a_failed_module_is_masked(capsys: pytest.CaptureFixture[str]) -> None:
+    def work(request: Request) -> Returned:
+        log.debug("rejected %s", SECRET)
+        raise OptionError("config.query", "is empty")
+
+    result, text = outcome(capsys, work, _ansible_verbosity=3)
+    assert result["failed"]
+    assert result["debug_log"][0].endswith("Z chat: rejected ********")
+    assert SECRET not in text

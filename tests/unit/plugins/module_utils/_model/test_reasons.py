@@ -49,6 +49,9 @@ def test_results_events_and_stored_verdict_are_plain_strings(max_prune: str) -> 
     discovery, observation = discovered(1, 2, 4), mesh((1, 2, 3), (4,))
     planned = plan(discovery, observation, replace(AT_ONCE, max_prune=max_prune), EXCLUSIVE)
     record = RunRecord("chat", True, earlier=Earlier(verdict="whole"))
-    record.saw(discovery, observation, planned, EXCLUSIVE)
-    assert record.done()["events"]
-    assert types_in([record.done(), record.inspected(), record.left.verdict, record.verdicts]) <= PLAIN
+    record.record_plan(discovery, observation, planned, EXCLUSIVE)
+    assert record.membership_result()["events"]
+    assert (
+        types_in([record.membership_result(), record.info_result(), record.for_next_run.verdict, record.verdicts])
+        <= PLAIN
+    )

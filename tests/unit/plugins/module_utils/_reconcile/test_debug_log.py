@@ -6,16 +6,23 @@
 from __future__ import annotations
 
 import logging
+import re
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, execute
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import debug_log
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
+
+from tests.harness.simulation.cluster import Cluster
+from tests.harness.simulation.runs import Runs
+
+from .._planner.plans import name, names
 
 SECRET = "s3cr3t\\cookie"
 
@@ -79,3 +86,35 @@ def test_unmasked_lines_do_not_reach_the_root_logger(monkeypatch):
     monkeypatch.setattr(logging.getLogger(), "handlers", [handler])
     assert logged(lambda: log.debug("%s", SECRET)) == ["chat: ********"]
     assert records == []
+
+
+def test_run_logs_discoveries_reports_decisions_and_calls(tmp_path):
+    runs = Runs(tmp_path, Cluster(names(1, 2, 3, 4, 5), names(6)))
+    lines = logged(lambda: runs.converge(names(1, 2, 3, 4, 6)))
+    assert all(line.startswith("chat: ") for line in lines)
+    in_order = [
+        r"discover took [0-9.]+ s",
+        f"discovered {name(6)}: ready",
+        r"observe took [0-9.]+ s",
+        f"{name(6)} reports peers: none",
+        r"confirming discovery 1, .* took [0-9.]+ s",
+        r"lock took [0-9.]+ s",
+        rf"decision: prune {name(5)} on \S+ \(not_desired\): discovery does not list it",
+        rf"decision: connect {name(6)} on \S+ \(island\)",
+        rf"prune {name(5)} on \S+: done after [0-9.]+ s",
+        r"connect stage took [0-9.]+ s",
+        "decision: nothing to do",
+        "verdict: whole",
+    ]
+    remaining = iter(lines)
+    for pattern in in_order:
+        assert any(re.search(pattern, line) for line in remaining), (pattern, lines)
+
+
+def test_run_logs_no_secret_option_or_attribute(tmp_path):
+    runs = Runs(tmp_path, Cluster(names(1, 2)), driver_config={"cookie": "an-undeclared-secret"})
+    nodes = [Node(name(number), attributes={"token": "an-undeclared-secret"}) for number in (1, 2)]
+    text = "\n".join(logged(lambda: runs.converge(Discovery.partial(nodes, [f"the server rejected {SECRET}"]))))
+    assert "the server rejected ********" in text
+    assert "s3cr3t" not in text
+    assert "undeclared" not in text

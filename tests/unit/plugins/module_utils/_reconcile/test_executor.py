@@ -49,7 +49,7 @@ class Run:
 
     def to_its_end(self) -> Any:
         virtual_time.run(self._reconciler.converge(False, self._max_rounds))
-        return self.record.done()
+        return self.record.membership_result()
 
     def interrupted(self, *at: float) -> Any:
         """Interrupted at these seconds.
@@ -67,7 +67,7 @@ class Run:
             return loop.time()
 
         ended = virtual_time.run(run())
-        return self.record.done(), ended
+        return self.record.membership_result(), ended
 
 
 def pruned(result: Any) -> list[str]:

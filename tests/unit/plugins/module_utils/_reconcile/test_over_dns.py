@@ -62,7 +62,7 @@ def pruned(strategy, config, ask, interval, **policy):
     topology = topology_of({"topology": "chat", "strategy": strategy, "config": config, "policy": policy})
     history = History("chat", False, lambda _event: None)
     reconciler = Reconciler(topology, SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), history.record, ask)
-    run(Loop(reconciler, history, topology.source, 5, Pace(duration=2 * AN_HOUR, interval=interval)).go_on())
+    run(Loop(reconciler, history, topology.source, 5, Pace(duration=2 * AN_HOUR, interval=interval)).run())
     return [link["node"] for link in history.result()["pruned"]]
 
 

@@ -144,7 +144,7 @@ class SelfHealing(RuleBasedStateMachine):
             asyncio.run(Reconciler(topology, driver, record, ask).converge(check, rounds))
         except RoundAborted:
             assert self.answer.status == "failed" or not self.answer.names & (self.cluster.alive - self.cluster.far)
-        return record.done()
+        return record.membership_result()
 
 
 SelfHealing.TestCase.settings = settings(max_examples=2 * settings().max_examples, stateful_step_count=25)

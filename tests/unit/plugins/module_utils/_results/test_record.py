@@ -17,13 +17,13 @@ from .._planner.plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, discovered, mesh, 
 def recorded(discovery, observation, full=False, rules=EXCLUSIVE, policy=AT_ONCE):
     record = RunRecord("chat", full)
     planned = plan(discovery, observation, policy, rules)
-    record.saw(discovery, observation, planned, rules)
+    record.record_plan(discovery, observation, planned, rules)
     return record, planned
 
 
 def test_a_run_that_found_nothing_to_do() -> None:
     record, _planned = recorded(discovered(1, 2), mesh((1, 2)))
-    result = record.done()
+    result = record.membership_result()
     assert (result["changed"], result["converged"], result["status"]) == (False, True, "complete")
     assert result["views"] == {name(1): [name(2)], name(2): [name(1)]}
     assert result["islands"] == [[name(1), name(2)]]
@@ -35,7 +35,7 @@ def test_a_run_that_found_nothing_to_do() -> None:
 def test_what_users_should_know_of_the_source_is_a_warning() -> None:
     """E7"""
     record, _planned = recorded(dataclasses.replace(discovered(1, 2), notes=("it is large",)), mesh((1, 2)))
-    result = record.done()
+    result = record.membership_result()
     assert (result["status"], result["reasons"]) == ("complete", [])
     assert record.warnings == ["topology 'chat': it is large"]
 
@@ -45,8 +45,8 @@ def test_who_was_pruned_and_would_come_back_with_what_it_has_stored_is_told() ->
     for comes_back in (True, False):
         rules = dataclasses.replace(JOINS_ALONE, comes_back=comes_back)
         record, planned = recorded(discovered(1, 2), seen_down(mesh((1, 2, 3)), 3), rules=rules)
-        record.did(dict.fromkeys(planned.prunes, Done()))
-        result = record.done()
+        record.record_outcomes(dict.fromkeys(planned.prunes, Done()))
+        result = record.membership_result()
         left = [event["node"] for event in result["events"] if "its database" in event["reason"]]
         assert left == [name(3)] * comes_back
         told = f"topology 'chat': {name(3)} was pruned: discovery does not list it; delete its database before it is"
@@ -56,8 +56,8 @@ def test_who_was_pruned_and_would_come_back_with_what_it_has_stored_is_told() ->
 def test_a_member_that_was_added_and_has_to_be_started_is_a_change() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1,), (2,)))
     (added,) = planned.connects
-    record.did({added: Pending("start it", "it is on the list and has not started", is_change=True)})
-    result = record.done()
+    record.record_outcomes({added: Pending("start it", "it is on the list and has not started", is_change=True)})
+    result = record.membership_result()
     assert result["changed"]
     assert [link["node"] for link in result["connected"]] == [added.node]
     told = [(event["event"], event["node"], event["reason"]) for event in result["events"]]
@@ -67,9 +67,9 @@ def test_a_member_that_was_added_and_has_to_be_started_is_a_change() -> None:
 def test_every_call_is_told_with_what_became_of_it() -> None:
     record, planned = recorded(discovered(1, 2, 3), mesh((1,), (2,), (3,)))
     one, other = planned.connects
-    record.did({one: Done()})
-    record.did({other: Pending("it copies its data", "half of it")})
-    steps = record.done()["steps"]
+    record.record_outcomes({one: Done()})
+    record.record_outcomes({other: Pending("it copies its data", "half of it")})
+    steps = record.membership_result()["steps"]
     assert [(step["stage"], step["verb"], step["node"], step["state"]) for step in steps] == [
         (1, "connect", one.node, "done"),
         (2, "connect", other.node, "pending"),
@@ -80,7 +80,7 @@ def test_every_call_is_told_with_what_became_of_it() -> None:
 def test_a_prediction_has_the_stages_in_their_order() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
     record.predict(planned)
-    steps = record.done()["steps"]
+    steps = record.membership_result()["steps"]
     assert [(step["stage"], step["verb"], step["state"]) for step in steps] == [
         (1, "prune", "planned"),
         (2, "connect", "planned"),
@@ -89,7 +89,7 @@ def test_a_prediction_has_the_stages_in_their_order() -> None:
 
 def test_looking_gives_the_plan_instead_of_actions() -> None:
     record, _planned = recorded(discovered(1, 2), mesh((1,), (2,)))
-    result = record.inspected()
+    result = record.info_result()
     assert result["plan"] == [{"action": "connect", "node": name(2), "observer": name(1), "reason": "island"}]
     assert not {"connected", "pruned", "events", "rounds", "diff"} & set(result)
     assert result["converged"] is False
@@ -98,16 +98,18 @@ def test_looking_gives_the_plan_instead_of_actions() -> None:
 def test_the_verdict_is_compared_with_what_an_earlier_run_left() -> None:
     for earlier, expected in ((None, []), ("whole", []), ("split", ["whole, it was split"])):
         record = RunRecord("chat", False, earlier=Earlier(verdict=earlier))
-        record.saw(discovered(1, 2), mesh((1, 2)), plan(discovered(1, 2), mesh((1, 2)), AT_ONCE, EXCLUSIVE), EXCLUSIVE)
-        assert [event["reason"] for event in record.done()["events"]] == expected
-        assert record.left.verdict == "whole"
-    assert RunRecord("chat", False, earlier=Earlier(verdict="split")).left.verdict == "split", "it saw nothing"
+        record.record_plan(
+            discovered(1, 2), mesh((1, 2)), plan(discovered(1, 2), mesh((1, 2)), AT_ONCE, EXCLUSIVE), EXCLUSIVE
+        )
+        assert [event["reason"] for event in record.membership_result()["events"]] == expected
+        assert record.for_next_run.verdict == "whole"
+    assert RunRecord("chat", False, earlier=Earlier(verdict="split")).for_next_run.verdict == "split", "it saw nothing"
 
 
 def test_a_prediction_is_told_as_if_it_had_been_done() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
     record.predict(planned)
-    result = record.done()
+    result = record.membership_result()
     assert result["changed"] is True
     assert result["pruned"] == [{"observer": name(3), "node": name(3)}]
     assert result["connected"] == [{"observer": name(1), "node": name(2)}]
@@ -122,13 +124,13 @@ def test_large_views_are_cut_to_those_that_differ_unless_asked_for() -> None:
     views[name(7)] = dataclasses.replace(views[name(7)], peers=views[name(7)].peers - {name(8)})
     for full, shown in ((False, {name(7)}), (True, set(views))):
         record, _planned = recorded(discovered(*everyone), Observation(views), full)
-        assert set(record.done()["views"]) == shown
+        assert set(record.membership_result()["views"]) == shown
 
 
 def test_what_failed_is_an_event_and_a_warning_and_no_change() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1,), (2,)))
-    record.did(dict.fromkeys(planned.connects, Failed("refused")))
-    result = record.done()
+    record.record_outcomes(dict.fromkeys(planned.connects, Failed("refused")))
+    result = record.membership_result()
     assert result["changed"] is False
     assert [(event["event"], event["node"]) for event in result["events"]] == [("connect_failed", name(2))]
     assert record.warnings == [f"topology 'chat': {name(1)} could not connect {name(2)}: refused"]
@@ -138,7 +140,7 @@ def test_refusals_and_unreachable_nodes_are_warned_of_and_listed() -> None:
     observation = Observation(mesh((1, 2, 3)).views, {name(4): Unreachable("it is down")})
     policy = dataclasses.replace(AT_ONCE, max_prune="0")
     record, _planned = recorded(discovered(1, 2, 4), observation, policy=policy)
-    result = record.done()
+    result = record.membership_result()
     assert result["refused"] == [{"node": name(3), "action": "prune", "reason": "max_prune"}]
     assert result["unreachable_nodes"] == {name(4): "it is down"}
     assert [event["event"] for event in result["events"]] == ["prune_refused"]
@@ -149,7 +151,7 @@ def test_refusals_and_unreachable_nodes_are_warned_of_and_listed() -> None:
 def test_a_failed_discovery_is_neither_converged_nor_empty_success() -> None:
     record = RunRecord("chat", False)
     record.discovery = Discovery.failed(["NXDOMAIN"])
-    result = record.done()
+    result = record.membership_result()
     assert (result["status"], result["reasons"]) == ("failed", ["NXDOMAIN"])
     assert (result["changed"], result["converged"]) == (False, False)
 

@@ -76,7 +76,7 @@ class Kv(Runs):
             return Discovery.complete([Node(name) for name in listed])
 
         asyncio.run(Reconciler(self.topology, self.driver, record, ask, self.memory()).converge(False, 5))
-        return record.done()
+        return record.membership_result()
 
 
 @pytest.fixture

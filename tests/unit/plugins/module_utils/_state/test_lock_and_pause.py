@@ -153,3 +153,20 @@ def test_the_later_of_two_pauses_holds(tmp_path: Path) -> None:
     runs.memory().pause.set(None)
     runs.clock.passes(2 * 3600)
     assert runs.converge(names(1, 2, 3))["memory"]["paused"] is None
+
+
+def test_prune_is_confirmed_again_if_another_run_had_the_lock_during_confirmation(tmp_path: Path) -> None:
+    attempts = []
+
+    class Overtaken(Runs):
+        async def _ask(self, found: Discovery, attempt: int) -> Discovery:
+            attempts.append(attempt)
+            other = ClusterLock(str(self.folder), "2027-01-15 08:00 UTC")
+            is_free = await other.acquire(0) is None if attempt else None
+            other.release()
+            assert is_free == {2: True, 4: False}.get(len(attempts)), "only the second confirmation is under the lock"
+            return found
+
+    result = Overtaken(tmp_path, Cluster(names(1, 2, 3, 4, 5))).converge(names(1, 2, 3, 4))
+    assert [link["node"] for link in result["pruned"]] == [name(5)]
+    assert attempts[:4] == [0, 1, 0, 1]

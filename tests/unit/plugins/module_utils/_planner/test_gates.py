@@ -1,0 +1,51 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A pause, a pending change and repeated connects, as inputs of the planner."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import Gates
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+
+from .plans import AT_ONCE, EXCLUSIVE, discovered, mesh, name
+from .test_connect import without_link
+
+
+def refused(found: Plan) -> list[tuple[str | None, str, str]]:
+    return [(action.refused, action.node, action.reason) for action in found.refusals]
+
+
+def planned(gates: Gates) -> Plan:
+    """Plan for a cluster in which node 5 is to be pruned and node 6 is to be connected."""
+    return plan(discovered(1, 2, 3, 4, 6), mesh((1, 2, 3, 4, 5), (6,)), AT_ONCE, EXCLUSIVE, gates=gates)
+
+
+@pytest.mark.parametrize(
+    ("gates", "reason"),
+    [
+        (Gates(paused="upgrade"), "paused"),
+        (Gates(pending_change="a removal"), "unknown"),
+        (Gates(paused="upgrade", pending_change="a removal", recent_connects={name(6): 2}), "paused"),
+    ],
+)
+def test_closed_gate_refuses_every_change(gates, reason):
+    assert refused(planned(gates)) == [("prune", name(5), reason), ("connect", name(6), reason)]
+    assert not planned(gates).stages
+
+
+def test_node_is_connected_twice_but_not_a_third_time():
+    assert planned(Gates(recent_connects={name(6): 1})) == planned(Gates())
+    third = planned(Gates(recent_connects={name(6): 2}))
+    assert refused(third) == [("connect", name(6), "unsteady")]
+    assert third.prunes
+
+
+def test_node_is_made_to_rejoin_only_once():
+    inputs = (discovered(1, 2, 3, 4, 5), without_link(mesh((1, 2, 3, 4, 5)), 4, 5), AT_ONCE, EXCLUSIVE)
+    (rejoin,) = plan(*inputs).connects
+    assert refused(plan(*inputs, gates=Gates(recent_connects={rejoin.node: 1}))) == [
+        ("connect", rejoin.node, "unsteady")
+    ]
