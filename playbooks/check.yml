@@ -2,33 +2,29 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# For monitors: it ends with 0 if each topology is whole, with 2 if one is not, and with 4 if one could not be told
+# For monitors. The exit code is 0 if every topology is whole, 2 if one is not, and 4 if the state of one is unknown.
 - name: Read all topologies
-  hosts: "{{ undef(hint=__converge_nothing_to_do) if __converge_nothing_to_do else 'topologies' }}"
-  vars_files: [vars/topologies.yml, ../roles/converge/vars/main.yml]
+  hosts: "{{ 'run' | selfheal.cluster.playbook_hosts }}"
   gather_facts: false
-  # Others have each host do what is done for all of them
+  # Other strategies ignore run_once.
   strategy: ansible.builtin.linear
+  vars:
+    __playbook_step: read
   tasks:
-    - name: Read
-      ansible.builtin.import_tasks: tasks/together.yml
-      vars:
-        __playbook_module: membership_info
-
-    - name: Read the others
-      ansible.builtin.import_tasks: tasks/each.yml
-      when: inventory_hostname in converge_result.unfinished | default([inventory_hostname])
-      vars:
-        __converge_way: "{{ 'read' if __converge_names_own_tasks else 'look' }}"
+    - name: Read all topologies
+      ansible.builtin.import_tasks: tasks/run.yml
 
 - name: Check
-  hosts: "{{ __playbook_checked.hosts or 'topologies' }}"
-  vars_files: [vars/topologies.yml]
+  hosts: "{{ 'report' | selfheal.cluster.playbook_hosts(__playbook_allowed) }}"
   gather_facts: false
+  vars:
+    __playbook_allowed: "{{ (check_allow.split(',') if check_allow | default([]) is string else check_allow | default([])) | map('trim') | select }}"
   tasks:
     - name: Check the verdict of each topology
-      selfheal.cluster.report_check:
-        topologies: "{{ __playbook_checked.topologies }}"
-        shown_by: "{{ __playbook_checked.shown_by }}"
+      selfheal.cluster.playbook_step:
+        step: check
         allow: "{{ __playbook_allowed }}"
         output: "{{ check_output | default(omit, true) }}"
+      vars:
+        ansible_connection: local
+        ansible_become: false

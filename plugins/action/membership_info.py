@@ -1,16 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the module in Ansible's own process where that makes no difference."""
+"""Runs the module ``membership_info`` on the controller where it can."""
 
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.modules.membership_info import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.ahead import LOADS_FOR_SECOND_TASK
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.in_process import InProcess
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.module_action import ModuleAction
 
 
-class ActionModule(InProcess):
+class ActionModule(ModuleAction):
     module = "selfheal.cluster.membership_info"
     command = COMMAND
-    BYPASS_HOST_LOOP = LOADS_FOR_SECOND_TASK

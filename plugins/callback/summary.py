@@ -27,6 +27,8 @@ requirements:
 from typing import Any
 
 from ansible.plugins.callback.default import CallbackModule as Default
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import print_only_warnings
 
 _PRINTED_WITH_V = ("display_skipped_hosts",)
 _SHOWN = "shown"
@@ -39,14 +41,20 @@ class CallbackModule(Default):
     CALLBACK_NAME = "selfheal.cluster.summary"
 
     def get_option(self, k: str, hostvars: Any = None) -> Any:
-        """Ansible prints the name of each task at once if skipped hosts are shown, and else with the first result."""
         return False if self._is_short and k in _PRINTED_WITH_V else super().get_option(k, hostvars)
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        if self._is_short:
-            self._play = play
-        else:
+        if not self._is_short:
             super().v2_playbook_on_play_start(play)
+
+    def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
+        """The name of a task is still printed above the first result that is shown."""
+        if not self._is_short:
+            super().v2_playbook_on_task_start(task, is_conditional)
+
+    def v2_playbook_on_handler_task_start(self, task: Any) -> None:
+        if not self._is_short:
+            super().v2_playbook_on_handler_task_start(task)
 
     def v2_playbook_on_include(self, included_file: Any) -> None:
         if not self._is_short:
@@ -72,10 +80,8 @@ class CallbackModule(Default):
 
     @property
     def _is_short(self) -> bool:
-        return not self._display.verbosity
+        return not Display().verbosity
 
     def _ok(self, result: Any, display: Any) -> None:
-        if self._is_short and not self._run_is_verbose(result):
-            self._handle_warnings_and_exception(result)
-        else:
+        if not (self._is_short and print_only_warnings(self, result)):
             display(result)

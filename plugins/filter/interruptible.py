@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from typing import TypeVar
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import let_runs_end_first
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import install_handler
 
 T = TypeVar("T")
 
 
 def interruptible(hosts: T) -> T:
     """See DOCUMENTATION in interruptible.yml."""
-    let_runs_end_first()
+    install_handler()
     return hosts
 
 

@@ -25,7 +25,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError, checked
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, checked
 
 _FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(DeclaredFacts)}
 

@@ -9,7 +9,7 @@ import os
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError, plain
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, plain
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import (
     check_roles,
     checksum_of,

@@ -132,8 +132,6 @@ from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructa
 from ansible.template import trust_as_template
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.ahead import expect
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.garbage import collector_paused
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import (
     TAKEN_NAMES,
     check_filters,
@@ -145,9 +143,10 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluste
     host_name,
     host_vars,
     problem_vars,
-    without_copies,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.problems import InventoryProblems
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import content_of, is_cluster_file
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
     PluginError,
     digest_of,
     discovery_from,
@@ -155,8 +154,6 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discov
     source_from,
     without_secrets,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.problems import InventoryProblems
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import content_of, is_cluster_file
 
 _AT_ONCE = 8
 _KEY = trust_as_template("__keyed_group")
@@ -176,7 +173,6 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path)
-        self.loader = without_copies(loader)
         self._problems = InventoryProblems(path)
         self._path = path
         try:
@@ -186,11 +182,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._problems.tell()
 
     def _read(self, path: str, cache: bool) -> None:
-        with collector_paused():
-            self._check_file(path)
-            self._read_config_data(path)
-            check_filters(self.get_option("filters"))
-            topologies = self._add_topologies(path)
+        self._check_file(path)
+        self._read_config_data(path)
+        check_filters(self.get_option("filters"))
+        topologies = self._add_topologies(path)
         if self.get_option("discover"):
             found = self._fetch(topologies, path, cache)
             for topology in topologies:  # in the order of the file, whichever of them were in the cache
@@ -241,9 +236,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             self._problems.add(problem, told_when_used=True)
             _set_vars(host, problem_vars(problem))
             return False
-        variables = host_vars(path, topology, options, self.templar.is_template)
-        _set_vars(host, variables)
-        expect(variables)
+        _set_vars(host, host_vars(path, topology, options, self.templar.is_template))
         return True
 
     def _files_of(self, topology: str, path: str) -> list[str]:

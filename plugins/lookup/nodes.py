@@ -62,6 +62,7 @@ _list:
       attributes: {}
 """
 
+import sys
 from collections.abc import Mapping
 from typing import Any
 
@@ -69,8 +70,7 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.client_files import remove_files
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
     PluginError,
     discovery_from,
     plain,
@@ -92,8 +92,15 @@ class LookupModule(LookupBase):
                     raise AnsibleLookupError(f"{term!r} is not a topology, which is a dictionary of {options}")
                 nodes += _discovered({**shared, **term})
         finally:
-            remove_files()
+            _remove_client_files()
         return nodes
+
+
+def _remove_client_files() -> None:
+    """Remove the keys that the kubernetes client wrote to disk. Its atexit handler does not run in a worker."""
+    client: Any = sys.modules.get("kubernetes.config.kube_config")
+    if client:
+        client._cleanup_temp_files()
 
 
 def _discovered(params: dict[str, Any]) -> list[dict[str, Any]]:

@@ -16,6 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import unknown_options
+from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import verbosity_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import capture
 
 DEBUG_VERBOSITY = 3
@@ -92,8 +93,7 @@ class ClusterModule(AnsibleModule):
 
     @property
     def request(self) -> Request:
-        # AnsibleModule has no public attribute for the verbosity. Without this one, only the debug log is lost.
-        return Request(self.params, self.check_mode, self.no_log_values, getattr(self, "_verbosity", 0))
+        return Request(self.params, self.check_mode, self.no_log_values, verbosity_of(self))
 
     def fail_json(self, msg: str, **kwargs: Any) -> NoReturn:
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.

@@ -20,7 +20,7 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import parse as hosts_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.events_shown import shown as event_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import shown as event_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import check_variables
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
 
-from tests.harness.ansible.command import TOGETHER, Ansible
+from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.clock import within
 from tests.harness.erlang.clusters import with_warnings
 from tests.harness.exec.serf import Agent, agents, documented, is_whole, join, topology, wait_failed
@@ -59,7 +59,7 @@ def test_the_playbooks_with_the_documented_inventory(ansible: Ansible, tmp_path:
         file = tmp_path / "web.cluster.yml"
         file.write_text(yaml.safe_dump(inventory))
         shown = ansible.playbook("selfheal.cluster.status", "-i", str(file)).ok()
-        assert shown.of("web", TOGETHER)["picture"] == [
+        assert shown.of("web", RUNNER)["picture"] == [
             "web: 3 desired, 3 members, 3 islands",
             "",
             "  web1    · ·",

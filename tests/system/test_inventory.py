@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.harness.ansible.command import TOGETHER, Ansible
+from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.ansible.inventories import TEMPLATE_TEXT, bare, evaluate, is_untrusted, listed, static, write
 
 
@@ -193,10 +193,10 @@ def test_a_topology_in_two_files_is_an_error_that_names_both(ansible: Ansible, t
         run = ansible.playbook("selfheal.cluster.status", *sources)
         assert run.code != 0
         assert f" chat: {problem}" in run.text
-        told = run.of("chat", TOGETHER)
+        told = run.of("chat", RUNNER)
         assert (told["msg"], "views" in told) == (f"topology 'chat': {problem}", False), "nobody was asked"
         for other in ("one", "two"):
-            assert problem not in run.of(other, TOGETHER)["msg"]
+            assert problem not in run.of(other, RUNNER)["msg"]
 
 
 def test_filters_decide_in_their_order(ansible: Ansible, tmp_path: Path) -> None:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.harness.ansible.command import Ansible
+from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
 from tests.harness.paths import ROOT
 
@@ -43,9 +43,9 @@ def test_one_file_two_topologies_and_one_of_them_broken(ansible: Ansible, tmp_pa
         file = _inventory(tmp_path, {"chat": _topology(one), "broken": broken, "web": _topology(two)})
 
         shown = ansible.playbook(STATUS, "-v", "-i", str(file), "--limit", "chat").ok()
-        lines = shown.of("chat", "ansible.builtin.debug")["msg"]
-        assert "2 islands" in lines[0]
-        assert lines[-2:] == ["", f"connect {one[1].name} from {one[0].name} (island)"]
+        diagram = shown.of("chat", RUNNER)["picture"]
+        assert "2 islands" in diagram[0]
+        assert "\n".join([*diagram, "", f"connect {one[1].name} from {one[0].name} (island)"]) in shown.stdout
         assert "changed=0" in shown.stdout
         assert not one[0].peers()
 
@@ -54,7 +54,7 @@ def test_one_file_two_topologies_and_one_of_them_broken(ansible: Ansible, tmp_pa
         assert is_whole(one)
         assert not two[0].peers()
         shown = ansible.playbook(STATUS, "-v", "-i", str(file), "--limit", "chat").ok()
-        assert shown.of("chat", "ansible.builtin.debug")["msg"][-2:] == ["", "Nothing to do."]
+        assert "\n\nNothing to do.\n" in shown.stdout
 
         settings = {"ANSIBLE_STRATEGY": "host_pinned", "ANSIBLE_PRIVATE_ROLE_VARS": "true"}
         run = ansible.playbook(CONVERGE, "-i", str(file), "--forks", "1", SELFHEAL_CLUSTER_DISCOVER="false", **settings)
@@ -135,8 +135,8 @@ def test_an_empty_list_is_said_and_is_no_whole_cluster(ansible: Ansible, tmp_pat
     may_be = {**empty, "policy": {"allow_empty": True}}
     file = _inventory(tmp_path, {"chat": empty, "web": may_be})
     shown = ansible.playbook(STATUS, "-v", "-i", str(file)).ok()
-    assert "the discovery is complete and empty" in shown.of("chat", "ansible.builtin.debug")["msg"][-1]
-    assert shown.of("web", "ansible.builtin.debug")["msg"][-1] == "Nothing to do."
+    assert "\nthe discovery is complete and empty" in shown.stdout
+    assert shown.stdout.splitlines().count("Nothing to do.") == 1
     run = ansible.playbook(CONVERGE, "-i", str(file)).ok()
     result = run.of("chat", MEMBERSHIP)
     assert (result["changed"], result["converged"], result["status"]) == (False, False, "complete")

@@ -26,7 +26,7 @@ CONVERGE = "selfheal.cluster.converge"
 STATUS = "selfheal.cluster.status"
 MEMBERSHIP = "selfheal.cluster.membership"
 REPORT = "selfheal.cluster.report_files"
-TABLE = "selfheal.cluster.report_table"
+TABLE = "selfheal.cluster.playbook_step"
 BROKEN = {
     "strategy": "dns",
     "config": {"query": "x.test", "node_basename": "x", "nameservers": ["127.0.0.1"], "port": 1},

@@ -122,7 +122,7 @@ def test_a_task_file_that_is_missing_is_an_error_before_anything_is_changed(
         file = _inventory(tmp_path, **_topology(nodes, **{key: "hooks/nowhere.yml"}))
         run = ansible.playbook(CONVERGE, "-i", str(file))
         assert run.code != 0
-        assert f"topology 'chat': {key}: there is no file {tmp_path}/hooks/nowhere.yml" in run.text
+        assert f"chat: {key}: there is no file {tmp_path}/hooks/nowhere.yml" in run.text
         assert not nodes[0].peers()
 
 

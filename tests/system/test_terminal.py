@@ -54,8 +54,7 @@ def test_a_healthy_topology_takes_twenty_lines_and_each_further_one_three(
         many = ansible.playbook(playbook, "-i", _inventory(tmp_path, three)).ok()
     lines = one.output.strip().splitlines()
     assert len(lines) <= 20, one.output
-    # The task that would run the task files has a line for each host
-    further = 3 + bool(options and playbook == CONVERGE)
+    further = 3  # its result, its row and its recap
     assert len(many.output.strip().splitlines()) <= len(lines) + 2 * further, many.output
     table = lines.index(HEADINGS)
     assert lines[table + 1].split() == ["chat", "whole", "2/2", "1", "0", "0", "-"]

@@ -33,7 +33,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.membershi
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import NeverEndingWatch
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.topologies import source_of_topology, sources_in
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import (
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
     PluginError,
     discovery_from,
     masked,

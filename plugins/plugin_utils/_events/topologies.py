@@ -21,8 +21,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluste
     check_one_file,
     check_top_level,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError, source_from
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import PLUGIN, is_cluster_file
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, source_from
 
 
 def sources_in(paths: Iterable[str]) -> list[Source]:

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ctrl-C and SIGTERM end the runs of a play, and the play goes on to its table, its page and its task files.
+"""Lets Ctrl-C and SIGTERM end the runs of a play, while the play goes on to its hooks, table and status page.
 
-Ansible's own handler ends the play in the moment of the signal: its workers are told, and nobody waits for what they
-return. So another handler is put before it, in Ansible's main process. It asks the runs to end, and has the process end
-by the signal once the play is over. A second signal is Ansible's, and so is any while no run is under way.
+Ansible's own handler ends the play at once and discards what its workers would return. Ours, in Ansible's main process,
+asks the runs to end and raises the signal again when the playbook is over. Ansible's handler still gets a second
+signal, and any signal that arrives while no run is active.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ import shutil
 import signal
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from multiprocessing import get_context
@@ -24,21 +24,39 @@ from typing import Any
 
 from ansible import constants as C
 
+_POLL_SECONDS = 1.0
+
 
 class _Play:
-    """What the main process and the workers that it forks have in common."""
+    """Memory that Ansible's main process shares with the workers that it forks."""
 
     def __init__(self) -> None:
         context = get_context("fork")
-        self.runs = context.Value("i", 0)
-        self.is_over = context.RawValue("b", 0)
+        self.active_runs = context.Value("i", 0)
+        self.is_interrupted = context.RawValue("b", 0)
 
 
 _play: _Play | None = None
 
 
-def let_runs_end_first() -> None:
-    """Put the handler before Ansible's, once; for Ansible's main process, before it forks the workers."""
+class SignalMaskedThread(threading.Thread):
+    """A daemon thread in which all signals are blocked. Do not spawn processes from it: they inherit the blocked mask.
+
+    The system delivers a signal to any thread that does not block it, and only the main thread runs Python's handlers.
+    If another thread gets the signal while the main thread waits, the main thread is not woken: Ctrl-C would be lost.
+    """
+
+    def start(self) -> None:
+        self.daemon = True
+        before = signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+        try:
+            super().start()
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
+def install_handler() -> None:
+    """Put our signal handler in front of Ansible's. Call it in Ansible's main process, before the workers fork."""
     global _play
     if _play or threading.current_thread() is not threading.main_thread():
         return
@@ -47,41 +65,121 @@ def let_runs_end_first() -> None:
         signal.signal(number, partial(_handle, _play, signal.getsignal(number)))
 
 
-def is_over() -> bool:
-    """Whether the runs were asked to end."""
-    return bool(_play and _play.is_over.value)
+def is_interrupted() -> bool:
+    return bool(_play and _play.is_interrupted.value)
 
 
 @contextmanager
-def run_under_way() -> Iterator[None]:
-    """Around a run, in its worker."""
-    if not _play:
-        yield
-        return
-    with _play.runs.get_lock():
-        _play.runs.value += 1
+def supervising_runner() -> Iterator[None]:
+    """In a worker that waits for the runner: forward an interruption, and exit if Ansible is gone.
+
+    The runner then notices that its parent is gone. The worker must not stay: it would block on returning the results.
+    """
+    parent, was_sent = os.getppid(), False
+
+    def exit_if_orphaned() -> None:
+        if os.getppid() != parent:
+            os._exit(1)
+
+    def poll() -> None:
+        nonlocal was_sent
+        exit_if_orphaned()
+        if is_interrupted() and not was_sent:
+            was_sent = True
+            os.kill(os.getpid(), signal.SIGTERM)
+
+    try:
+        with _active_run(poll):
+            yield
+    finally:
+        exit_if_orphaned()
+
+
+@contextmanager
+def supervising_module() -> Iterator[None]:
+    """In a worker that waits for a module: end the module on an interruption, or if Ansible is gone.
+
+    Workers have their own sessions, so a loop would otherwise outlive a closed terminal by days. On an interruption
+    only the module ends. Ansible's handler would end the worker too, and with it the play and all results.
+    """
+    parent, was_sent, ansibles_handler = os.getppid(), False, signal.getsignal(signal.SIGTERM)
+
+    def poll() -> None:
+        nonlocal was_sent
+        if (os.getppid() != parent or is_interrupted()) and not was_sent:
+            was_sent = True
+            os.kill(os.getpid(), signal.SIGTERM)
+
+    def handle(number: int, _frame: Any) -> None:
+        nonlocal was_sent
+        if not is_interrupted():
+            signal.signal(number, ansibles_handler)
+            os.kill(os.getpid(), number)
+        elif _has_children():
+            signal.signal(number, signal.SIG_IGN)  # this worker is in the module's process group
+            os.killpg(0, number)
+            signal.signal(number, ansibles_handler)
+        else:
+            was_sent = False  # the module has not started yet, so the next poll tries again
+
+    signal.signal(signal.SIGTERM, handle)
+    try:
+        with _active_run(poll):
+            yield
+    finally:
+        signal.signal(signal.SIGTERM, ansibles_handler)
+
+
+@contextmanager
+def _active_run(poll: Callable[[], None]) -> Iterator[None]:
+    """Count a run as active, and call ``poll`` every second meanwhile."""
+    finished = threading.Event()
+
+    def keep_polling() -> None:
+        while not finished.wait(_POLL_SECONDS):
+            poll()
+
+    thread = SignalMaskedThread(target=keep_polling)
+    thread.start()
+    _count_runs(1)
     try:
         yield
     finally:
-        with _play.runs.get_lock():
-            _play.runs.value -= 1
+        _count_runs(-1)
+        finished.set()
+        thread.join()
 
 
-def _handle(play: _Play, ansibles: Any, number: int, _frame: Any) -> None:
-    # Without its lock, which a worker may hold.
-    if play.is_over.value or not play.runs.get_obj().value:
-        signal.signal(number, ansibles)
+def _count_runs(change: int) -> None:
+    if _play:
+        with _play.active_runs.get_lock():
+            _play.active_runs.value += change
+
+
+def _has_children() -> bool:
+    if sys.platform == "darwin":
+        return True  # it has no os.waitid
+    try:
+        os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
+    except ChildProcessError:
+        return False
+    return True
+
+
+def _handle(play: _Play, ansibles_handler: Any, number: int, _frame: Any) -> None:
+    # The counter is read without its lock, which a worker may hold.
+    if play.is_interrupted.value or not play.active_runs.get_obj().value:
+        signal.signal(number, ansibles_handler)
         os.kill(os.getpid(), number)
         return
-    play.is_over.value = 1
-    atexit.register(_end_by, number)
+    play.is_interrupted.value = 1
+    atexit.register(_exit_by, number)
 
 
-def _end_by(number: int) -> None:
-    """Whoever started this process is told that it was interrupted, as if nothing had handled the signal."""
+def _exit_by(number: int) -> None:
+    """End this process by the signal, so that its parent sees the interruption."""
     sys.stdout.flush()
     sys.stderr.flush()
-    # Ansible would do so after this
-    shutil.rmtree(C.DEFAULT_LOCAL_TMP, ignore_errors=True)
+    shutil.rmtree(C.DEFAULT_LOCAL_TMP, ignore_errors=True)  # Ansible's own clean-up would come too late
     signal.signal(number, signal.SIG_DFL)
     os.kill(os.getpid(), number)

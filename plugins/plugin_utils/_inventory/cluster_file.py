@@ -8,8 +8,6 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
-from copy import copy
-from functools import partial
 from typing import Any
 
 from ansible import context
@@ -26,7 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, check_known, check_own
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError, secrets_in
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, secrets_in
 
 FACTS_SPEC: dict[str, dict[str, Any]] = {
     key: {"type": "bool", "default": False} for key in ("reversible", "transitive")
@@ -76,17 +74,6 @@ _LOCAL: dict[str, Any] = {
 _SHOWS_THE_PROBLEM = "{{ undef(hint=topology_problem) }}"
 TAKEN_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1")
 """Names that have another meaning for Ansible than a topology's host."""
-
-
-def without_copies(loader: Any) -> Any:
-    """A loader like Ansible's that returns what it has parsed, and no deep copy, which takes longer than the parsing.
-
-    The copy protects the loader's cache, and an inventory file is read without that. Ansible calls this ``unsafe``; it
-    has nothing to do with templates.
-    """
-    own = copy(loader)
-    own.load_from_file = partial(loader.load_from_file, unsafe=True)
-    return own
 
 
 def check_name(name: Any) -> None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import graph
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import mesh_drawing as graph
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
     BOTH,

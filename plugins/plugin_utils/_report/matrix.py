@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import groupby
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.graph import colour, description
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.mesh_drawing import colour, description
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
     BOTH,
     NONE,

@@ -92,6 +92,7 @@ class TopologyReading:
     changing: str = ""
     story: tuple[StoryRow, ...] = ()
     knows_node: bool = False
+    diagram: tuple[str, ...] = ()
     tolerance: int | None = None
     leader: str = ""
     seats: Mapping[str, Seat] = field(default_factory=dict)
@@ -156,7 +157,7 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
     :param result: the result of ``membership`` or ``membership_info``, or of a task that failed before them.
     :param failure: why the run failed, where the result does not say so itself.
     """
-    given = result if isinstance(result, Mapping) else {}
+    given = result if isinstance(result, Mapping) and not result.get("skipped") else {}
     unreachable = _texts(given.get("unreachable_nodes"))
     desired, members = frozenset(_names(given.get("desired"))), frozenset(_names(given.get("members")))
     views = {name: frozenset(_names(peers)) for name, peers in _mapping(given.get("views")).items()}
@@ -192,6 +193,7 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
         tolerance=_number(_mapping(given.get("table")).get("tolerance")),
         leader=_text(_mapping(given.get("table")).get("leader")),
         seats=dict(_seats(_mapping(given.get("table")).get("members"))),
+        diagram=tuple(map(_text, _list(given.get("picture")))),
         knows_node=bool(_mapping(given.get("story")).get("nodes")),
     )
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import graph
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import mesh_drawing as graph
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.legend import LegendItem, legend
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.matrix import matrix
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.nodes import NodeGroup, node_groups
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.node_list import NodeGroup, node_groups
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
     ActionRow,
     EventRow,

@@ -54,6 +54,23 @@ def table(readings: Sequence[TopologyReading], would: bool = False, width: int =
     return lines
 
 
+def diagrams(readings: Sequence[TopologyReading]) -> Iterator[TableLine]:
+    """Yield each topology's diagram, and below it every planned and refused action."""
+    for reading in by_name(readings):
+        actions = [
+            f"{row.action} {row.node}{f' from {row.observer}' if row.observer else ''} ({row.reason})"
+            for row in reading.plan or ()
+            if row.action != "refuse"
+        ]
+        for row in reading.refused:
+            when = "once it is confirmed" if row.reason == Reason.UNCONFIRMED else f"is refused ({row.reason})"
+            actions.append(f"{row.action} {row.node} {when}")
+        if reading.diagram:
+            nothing = ["Nothing to do."] if reading.converged and reading.plan is not None else []
+            lines = (*reading.diagram, "", *reading.reasons, *(actions or nothing), "")
+            yield from (TableLine(printable(line)) for line in lines)
+
+
 def nodes_of(reading: TopologyReading) -> tuple[int, int] | None:
     """How many of the desired nodes are in the largest island, and how many there are; None if that is unknown."""
     if not reading.says_who_is_desired:

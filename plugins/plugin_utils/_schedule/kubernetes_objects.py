@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import yaml
@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resou
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import check_keys, check_name
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError, secrets_in
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, secrets_in
 
 Roles = dict[str, list[dict[str, list[str]]]]
 
@@ -27,16 +27,6 @@ _TEMPLATE = re.compile(r"\{\{|\{%")
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
 _WAY_OUT = "set schedule_kubernetes_roles to the rights of the schedule in each namespace"
 _ROUNDS = 100_000
-_PER_NAMESPACE = ("Role", "RoleBinding")
-_API_VERSIONS = {
-    "ServiceAccount": "v1",
-    "Role": "rbac.authorization.k8s.io/v1",
-    "RoleBinding": "rbac.authorization.k8s.io/v1",
-    "ConfigMap": "v1",
-    "Secret": "v1",
-    "CronJob": "batch/v1",
-    "Deployment": "apps/v1",
-}
 
 
 class _VaultEncrypted(str):
@@ -131,20 +121,6 @@ def cron_of(interval: float) -> str:
     )
 
 
-def objects_of(name: str, namespace: str, roles_in: Iterable[str], kinds: Collection[str]) -> list[dict[str, Any]]:
-    """The objects of a schedule, each with its identity and the file that it is rendered to. An object comes after the
-    ones that it needs.
-
-    :param roles_in: the namespaces that have a Role.
-    :param kinds: the other kinds of objects; there always are a ServiceAccount and a ConfigMap.
-    """
-    roles = [
-        _object(kind, f"{namespace}:{name}", where, where) for where in sorted(roles_in) for kind in _PER_NAMESPACE
-    ]
-    others = [_object(kind, name, namespace) for kind in _API_VERSIONS if kind in {"ConfigMap", *kinds}]
-    return [_object("ServiceAccount", name, namespace), *roles, *others]
-
-
 def checksum_of(files: Mapping[str, str], secrets: Mapping[str, str], salt: str) -> str:
     """A checksum of the files and the secrets, so that a change of them changes the object.
 
@@ -153,15 +129,6 @@ def checksum_of(files: Mapping[str, str], secrets: Mapping[str, str], salt: str)
     """
     content = json.dumps([files, secrets], sort_keys=True).encode()
     return hashlib.pbkdf2_hmac("sha256", content, salt.encode(), _ROUNDS).hex()[:12]
-
-
-def _object(kind: str, name: str, namespace: str, *parts: str) -> dict[str, Any]:
-    return {
-        "apiVersion": _API_VERSIONS[kind],
-        "kind": kind,
-        "metadata": {"name": name, "namespace": namespace},
-        "file": ".".join([name.rpartition(":")[2], kind.lower(), *parts, "yml"]),
-    }
 
 
 def _topologies_in(file: str, text: str) -> Iterator[tuple[str, Any]]:

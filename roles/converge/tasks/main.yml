@@ -2,18 +2,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Nothing of it concerns most topologies, and each task that is left out takes its time for each of them all the same
 - name: Check the options of task files and of loops
-  ansible.builtin.include_tasks: check.yml
-  when: __converge_given | length > 0 or topology_facts is defined or __converge_loops
+  selfheal.cluster.playbook_step:
+    step: check_options
 
 - name: Converge the topology and run the task files of its events
   block:
     - name: Converge the topology
-      ansible.builtin.include_tasks: "{{ 'steps' if __converge_has_own_tasks else 'module' }}.yml"
+      ansible.builtin.include_tasks: "{{ 'task_files/start' if __converge_has_own_tasks else 'driver/converge' }}.yml"
 
-    - name: Have each member started that was added
-      ansible.builtin.include_tasks: awaiting.yml
+    - name: Start the members that were added
+      ansible.builtin.include_tasks: hooks/start_members.yml
       when: __converge_awaiting | length > 0
 
     - name: Show the result in one line
@@ -40,5 +39,5 @@
   # Also for what was done before something failed
   always:
     - name: Run the task files of the events
-      ansible.builtin.include_tasks: events.yml
+      ansible.builtin.include_tasks: hooks/events.yml
       when: __converge_events | length > 0

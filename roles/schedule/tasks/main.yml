@@ -11,10 +11,8 @@
       names of units, files and Kubernetes objects have to be
 
 - name: Warn of misspelt variables
-  ansible.builtin.set_fact:
-    __schedule_misspelt: >-
-      {{ lookup('ansible.builtin.varnames', '^(converge|report|schedule)_', wantlist=true)
-         | selfheal.cluster.misspelt_variables(topology_own_variables | default([])) }}
+  selfheal.cluster.playbook_step:
+    step: find_typos
 
 - name: Check the durations
   ansible.builtin.assert:

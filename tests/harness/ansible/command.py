@@ -29,8 +29,9 @@ from tests.harness.paths import ROOT
 PACKED = {"environment": {"FOR_A_PROCESS": "of its own"}}
 """A keyword of tasks and plays by which our modules run as modules, and not in Ansible's own process."""
 
-TOGETHER = "selfheal.cluster.together"
-"""The action that is one task for many topologies."""
+RUNNER = "runner"
+"""The action under which a playbook's one task for all topologies is recorded, with a line for each topology."""
+
 _BIN = Path(sys.executable).parent
 _TIMEOUT = 300
 
@@ -61,7 +62,7 @@ class Run:
     def of(self, host: str, action: str) -> Mapping[str, Any]:
         """The result of the last task of this action on this host, or of the task that does it for all topologies."""
         found: list[Mapping[str, Any]] = [
-            line["result"] for line in self.results if line["host"] == host and line["action"] in (action, TOGETHER)
+            line["result"] for line in self.results if line["host"] == host and line["action"] in (action, RUNNER)
         ]
         return found[-1]
 

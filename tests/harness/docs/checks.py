@@ -14,7 +14,7 @@ import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS, check_keys
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import checked
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import checked
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.paths import ROOT

@@ -17,7 +17,7 @@ from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
 
-from tests.harness.ansible.command import TOGETHER, Ansible, Run
+from tests.harness.ansible.command import RUNNER, Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole, write_cookie
 from tests.harness.erlang.clusters import forget, lost
 from tests.harness.paths import ROOT
@@ -86,4 +86,4 @@ class Recipe:
 
 
 def _results(run: Run) -> list[dict[str, Any]]:
-    return [dict(line["result"]) for line in run.results if line["action"] in (_MEMBERSHIP, TOGETHER)]
+    return [dict(line["result"]) for line in run.results if line["action"] in (_MEMBERSHIP, RUNNER)]

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source import emit_events
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 
 from tests.harness.dns.nameserver import Nameserver
 from tests.harness.kubernetes.double import KubeDouble

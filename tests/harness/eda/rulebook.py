@@ -24,7 +24,7 @@ from typing import Any, NamedTuple
 
 from ansible.release import __version__
 
-from tests.harness.ansible.command import TOGETHER, Ansible
+from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
 
@@ -105,11 +105,11 @@ class Rulebook:
 
     def results(self, host: str, action: str) -> list[dict[str, Any]]:
         """Of this action on this host, of all playbooks that have run, in order."""
-        return [line["result"] for line in self._tasks(host) if line["action"] in (action, TOGETHER)]
+        return [line["result"] for line in self._tasks(host) if line["action"] in (action, RUNNER)]
 
     def spans(self, host: str, action: str) -> list[tuple[float, float]]:
         """When each of them began and ended, in seconds since 1970, in the order of their beginnings."""
-        return sorted(tuple(line["span"]) for line in self._tasks(host) if line["action"] in (action, TOGETHER))
+        return sorted(tuple(line["span"]) for line in self._tasks(host) if line["action"] in (action, RUNNER))
 
     def _tasks(self, host: str) -> list[dict[str, Any]]:
         text = self._results.read_text() if self._results.exists() else ""

@@ -14,7 +14,10 @@
   vars:
     # A Role has the name of a namespace in front, which nobody else gives it.
     __schedule_kubernetes_named: >-
-      {{ [] | selfheal.cluster.schedule_kubernetes_objects(schedule_name, schedule_kubernetes_namespace, ['Secret', 'CronJob', 'Deployment']) }}
+      {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
+           '__schedule_role_namespaces': [],
+           '__schedule_kinds': ['Secret', 'CronJob', 'Deployment']})
+         | from_json }}
     __schedule_kubernetes_there: "{{ __schedule_kubernetes_found.results | map(attribute='resources') | flatten }}"
     __schedule_kubernetes_strangers: >-
       {%- set part = 'app.kubernetes.io/part-of' -%}
@@ -28,8 +31,10 @@
     __schedule_kubernetes_role_namespaces: >-
       {{ (__schedule_kubernetes_account.metadata.annotations | default({}, true))[__schedule_kubernetes_mark] | default('') | split(',') | select }}
     __schedule_kubernetes_leftovers: >-
-      {{ __schedule_kubernetes_role_namespaces | selfheal.cluster.schedule_kubernetes_objects(
-           schedule_name, schedule_kubernetes_namespace, ['Secret', 'CronJob', 'Deployment'])
+      {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
+           '__schedule_role_namespaces': __schedule_kubernetes_role_namespaces,
+           '__schedule_kinds': ['Secret', 'CronJob', 'Deployment']})
+         | from_json
          | difference(__schedule_kubernetes_objects) | rejectattr('kind', 'in', __schedule_kubernetes_strange) | reverse }}
   block:
     - name: Read what has the name of the schedule

@@ -44,6 +44,7 @@
   ansible.builtin.include_tasks: "kubernetes/{{ 'render' if schedule_kubernetes_output is defined else 'api' }}.yml"
   vars:
     __schedule_kubernetes_objects: >-
-      {{ __schedule_kubernetes_needs.roles.keys() | list | selfheal.cluster.schedule_kubernetes_objects(
-           schedule_name, schedule_kubernetes_namespace,
-           [__schedule_kubernetes_workload] + (['Secret'] if schedule_secrets and schedule_kubernetes_output is not defined else [])) }}
+      {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
+           '__schedule_role_namespaces': __schedule_kubernetes_needs.roles | list,
+           '__schedule_kinds': [__schedule_kubernetes_workload] + (['Secret'] if schedule_secrets and schedule_kubernetes_output is not defined else [])})
+         | from_json }}

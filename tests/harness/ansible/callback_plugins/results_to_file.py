@@ -42,7 +42,9 @@ class CallbackModule(CallbackBase):
             "span": [self._began.get((result.host.name, result.task._uuid)), time.time()],
         }
         # That of a task for many topologies is a line for each of them.
-        results = own.get("together") or {result.host.name: own}
+        results = {result.host.name: own}
+        if "pending" in own:
+            results, line["action"] = own["topologies"], "runner"
         with open(os.environ["RESULTS_FILE"], "a") as file:
             for host, one in results.items():
                 file.write(json.dumps({"host": host, **line, "result": one}, default=str) + "\n")

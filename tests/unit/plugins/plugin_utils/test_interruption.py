@@ -13,9 +13,9 @@ from collections.abc import Iterator
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import interruption as _interruption
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import (
-    is_over,
-    let_runs_end_first,
-    run_under_way,
+    _active_run,
+    install_handler,
+    is_interrupted,
 )
 
 
@@ -28,8 +28,8 @@ def ansibles(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
     monkeypatch.setattr(_interruption, "_play", None)
     monkeypatch.setattr(atexit, "register", lambda *_arguments: None)
     try:
-        let_runs_end_first()
-        let_runs_end_first()
+        install_handler()
+        install_handler()
         yield got
     finally:
         for number, handler in before.items():
@@ -37,15 +37,15 @@ def ansibles(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
 
 
 def test_without_a_run_each_signal_is_ansibles(ansibles: list[int]) -> None:
-    with run_under_way():
+    with _active_run(lambda: None):
         pass
     os.kill(os.getpid(), signal.SIGINT)
-    assert (ansibles, is_over()) == ([signal.SIGINT], False)
+    assert (ansibles, is_interrupted()) == ([signal.SIGINT], False)
 
 
 def test_the_first_signal_ends_the_runs_and_the_second_is_ansibles(ansibles: list[int]) -> None:
-    with run_under_way():
+    with _active_run(lambda: None):
         os.kill(os.getpid(), signal.SIGINT)
-        assert (ansibles, is_over()) == ([], True)
+        assert (ansibles, is_interrupted()) == ([], True)
         os.kill(os.getpid(), signal.SIGTERM)
         assert ansibles == [signal.SIGTERM]

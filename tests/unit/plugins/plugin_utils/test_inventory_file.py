@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluste
     check_keys,
     check_top_level,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 
 STATIC = {"strategy": "static", "config": {"nodes": []}}
 TASKS = dict.fromkeys(("list_nodes_tasks", "connect_tasks", "disconnect_tasks"), "x.yml")

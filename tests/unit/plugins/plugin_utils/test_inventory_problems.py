@@ -8,8 +8,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.problems import InventoryProblems
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 
 CONTENT = """plugin: selfheal.cluster.nodes
 topologies:

@@ -9,12 +9,11 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.discovery import PluginError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import (
     check_roles,
     checksum_of,
     cron_of,
-    objects_of,
     roles_of,
     topologies_of,
 )
@@ -200,20 +199,6 @@ def known_minutes() -> Iterator[int]:
 def test_what_cron_cannot_say_is_refused_with_the_way_out(seconds: float) -> None:
     with pytest.raises(PluginError, match=rf"schedule_interval: {seconds:g} s: .*schedule_loop"):
         cron_of(seconds)
-
-
-def test_objects_come_after_what_they_need() -> None:
-    found = objects_of("selfheal", "ops", ["b", "a"], ["Deployment", "Secret"])
-    assert [(one["kind"], *reversed(one["metadata"].values()), one["file"]) for one in found] == [
-        ("ServiceAccount", "ops", "selfheal", "selfheal.serviceaccount.yml"),
-        ("Role", "a", "ops:selfheal", "selfheal.role.a.yml"),
-        ("RoleBinding", "a", "ops:selfheal", "selfheal.rolebinding.a.yml"),
-        ("Role", "b", "ops:selfheal", "selfheal.role.b.yml"),
-        ("RoleBinding", "b", "ops:selfheal", "selfheal.rolebinding.b.yml"),
-        ("ConfigMap", "ops", "selfheal", "selfheal.configmap.yml"),
-        ("Secret", "ops", "selfheal", "selfheal.secret.yml"),
-        ("Deployment", "ops", "selfheal", "selfheal.deployment.yml"),
-    ]
 
 
 def test_another_content_has_another_checksum() -> None:

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.stats import custom_stats
 
 
 def test_each_topology_says_what_was_done_and_what_was_not() -> None:

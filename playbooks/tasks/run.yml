@@ -1,0 +1,58 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Run the topologies
+  # These tasks run on the controller, whatever connection, user or time limit a host or ansible.cfg sets.
+  become: false
+  timeout: 0
+  vars:
+    ansible_connection: local
+    ansible_become: false
+  block:
+    - name: Run all topologies side by side
+      selfheal.cluster.playbook_step:
+        step: "{{ __playbook_step }}"
+        together: "{{ converge_together | default(true) if __playbook_step == 'converge' else true }}"
+        node: "{{ __playbook_node | default(omit, true) }}"
+      run_once: true
+      register: __playbook_run
+
+    # A host whose topology failed fails only in the report, which Ansible would not run if all hosts had failed.
+    - name: Record the result of each topology
+      ansible.builtin.set_fact:
+        converge_result: "{{ __playbook_run.topologies[inventory_hostname] | default({}) }}"
+      changed_when: __playbook_run.topologies[inventory_hostname].changed | default(false)
+
+# Ending the play is much faster than skipping a task on each host.
+- name: Skip per-topology tasks if none are needed
+  ansible.builtin.meta: end_play
+  when: __playbook_run.pending | default(ansible_play_hosts) | length == 0
+
+- name: Run per-topology tasks
+  when: inventory_hostname in __playbook_run.pending | default([inventory_hostname])
+  block:
+    - name: Run the role for this topology
+      ansible.builtin.include_role:
+        name: selfheal.cluster.converge
+        tasks_from: "{{ __playbook_tasks }}"
+      # Without a loop, ansible-core 2.19 runs one host's tasks_from for all hosts.
+      loop: ["{{ __playbook_run.pending[inventory_hostname] | default('main' if __playbook_step == 'converge' else 'read') }}"]
+      loop_control:
+        loop_var: __playbook_tasks
+      vars:
+        __converge_fails_later: "{{ __playbook_tasks != 'main' }}"
+        __converge_node: "{{ __playbook_node | default('') }}"
+
+  rescue:
+    - name: Keep the failure for the report
+      ansible.builtin.set_fact:
+        converge_failure: "{{ ansible_failed_result.msg | default('a task failed', true) }}"
+
+  always:
+    - name: Add the outcome to the statistics
+      selfheal.cluster.playbook_step:
+        step: stats
+      vars:
+        ansible_connection: local
+        ansible_become: false

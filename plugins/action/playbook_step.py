@@ -1,0 +1,111 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of the collection's playbooks and roles that need Python."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Verdict
+from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import hide_task_source
+from ansible_collections.selfheal.cluster.plugins.modules import membership, membership_info
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.fleet import Fleet
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.role_options import RoleOptions
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_options import step_for
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import OWN, warn_of_typos
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import (
+    custom_stats,
+    failure_of,
+    reading_of,
+    readings_of,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.terminal import (
+    show_check,
+    show_diffs,
+    show_table,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.writing import FILES_SPEC
+
+_COMMANDS = {"converge": membership.COMMAND, "read": membership_info.COMMAND}
+_SPEC = {
+    "step": {
+        "required": True,
+        "choices": [*_COMMANDS, "stats", "table", "check", "check_options", "next", "find_typos"],
+    },
+    "together": {"type": "bool", "default": True},
+    "node": {"type": "str"},
+    "data": {"type": "raw"},
+    "allow": {"type": "list", "elements": "str", "default": [], "choices": [verdict.value for verdict in Verdict]},
+    "output": {"type": "path"},
+    **FILES_SPEC,
+}
+
+
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        super().run(tmp, task_vars)
+        hide_task_source(self._task)  # lines of our playbooks say nothing about the user's cluster
+        if self._task.args.get("step") == "next":  # validation would copy the whole log of steps
+            return {"changed": False, **step_for(**self._task.args["data"])}
+        return {"changed": False, **self._step(self.validate_argument_spec(_SPEC)[1], task_vars or {})}
+
+    def _step(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
+        def resolve(name: str) -> Any:
+            return self._templar.template(variables.get(name))
+
+        step = options["step"]
+        if step in _COMMANDS:
+            return self._run_all(options, variables)
+        if step in ("table", "check"):
+            return self._report(options, variables)
+        if step == "stats":
+            own = reading_of(variables["inventory_hostname"], variables)
+            return {"ansible_stats": custom_stats([own] if own else [])}
+        if step == "find_typos":
+            return {"misspelt": warn_of_typos(variables, lambda: resolve(OWN))}
+        problem = RoleOptions(variables, resolve).problem(needs_fork=True)
+        return {"failed": True, "msg": problem} if problem else {}
+
+    def _run_all(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
+        fleet = Fleet(self._task, variables, self._templar, _COMMANDS[options["step"]])
+        try:
+            fleet.run(self._loader.get_basedir(), options["together"], options["node"])
+        except Exception as error:  # its text may hold a secret
+            Display().warning(f"unexpected {type(error).__name__}: each topology runs as an ordinary task instead")
+            return {}
+        if self._task.diff:
+            show_diffs(fleet.results)
+        warnings = [warning for result in fleet.results.values() for warning in result.pop("warnings", ())]
+        return {
+            "topologies": {host: {"changed": False, "failed": False, **one} for host, one in fleet.results.items()},
+            "pending": fleet.pending,
+            # Ansible takes no statistics from a failed task, and the report fails if all topologies did.
+            "ansible_stats": custom_stats([reading(host, result) for host, result in fleet.results.items()]),
+            **({"warnings": warnings} if warnings else {}),
+        }
+
+    def _report(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Print all topologies if this is the first host of the play, and fail this host if its topology failed.
+
+        With ``run_once`` the task would fail all hosts or none.
+        """
+        host, is_check = variables["inventory_hostname"], options["step"] == "check"
+        own = reading_of(host, variables)
+        failure = failure_of(own, options["allow"] if is_check else None) if own else {}
+        if host != variables["ansible_play_hosts_all"][0]:
+            return failure
+        readings = readings_of(variables["groups"].get("topologies", ()), variables["hostvars"])
+        if is_check:
+            show_check(readings, options["allow"], options["output"])
+            return failure
+        written = show_table(readings, options, variables, self._task.check_mode)
+        if failure:  # Ansible prints the whole result of a failed task
+            return {**{key: value for key, value in written.items() if value}, **failure}
+        return {**written, "ansible_stats": custom_stats(readings)}

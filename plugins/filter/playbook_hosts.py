@@ -1,0 +1,63 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Selects the hosts of each play of the collection's playbooks."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from ansible import context
+from ansible.errors import AnsibleFilterError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import failure_of, readings_of
+from jinja2 import pass_context
+
+_YAML = (".yml", ".yaml")
+_HINT = (
+    "Name a file that ends in .cluster.yml with -i, as in 'ansible-playbook -i app.cluster.yml"
+    " selfheal.cluster.converge'. What is wrong with a named file is said above."
+)
+
+
+@pass_context
+def playbook_hosts(variables: Any, play: str, allow: list[str] | None = None) -> list[str]:
+    """See DOCUMENTATION in playbook_hosts.yml."""
+    topologies = list(variables.get("groups", {}).get("topologies", ()))
+    within_limit = set(variables.get("ansible_play_hosts_all", ()))
+    if play == "run":
+        sources, limit = variables.get("ansible_inventory_sources", ()), variables.get("ansible_limit")
+        if problem := nothing_to_do(topologies, sources, limit, within_limit):
+            raise AnsibleFilterError(problem)
+    elif "hostvars" in variables:  # it is missing before the first play, and in a syntax check
+        readings = readings_of([name for name in topologies if name in within_limit], variables["hostvars"])
+        failing = [one.topology for one in readings if failure_of(one, allow)]
+        # A new status page counts as a change of the host that writes it, so prefer a host that has changed.
+        changed_first = sorted(readings, key=lambda one: not (one.connected or one.pruned))
+        others = [one.topology for one in changed_first if not failure_of(one, allow)]
+        # Ansible ends the playbook when all hosts of a play fail, so a host that does not fail prints the report.
+        return [*others[:1], *failing] or ["topologies"]
+    return ["topologies"]
+
+
+def nothing_to_do(topologies: list[str], sources: list[str], limit: str | None = None, inside: Any = ()) -> str:
+    """Return why a playbook would have no topology to work on, or an empty string."""
+    if context.CLIARGS.get("syntax"):
+        return ""
+    missing = [source for source in map(str, sources) if "," not in source and not Path(source).exists()]
+    absent = f"{', '.join(missing)} {'is' if len(missing) == 1 else 'are'} not there"
+    if not topologies:
+        where = f"; {absent}" if missing else ""
+        if any(str(source).lower().endswith(_YAML) and not str(source).endswith(_YAML) for source in sources):
+            where += "; Ansible reads an inventory only if its suffix .yml is in lower case"
+        return f"The inventory has no topologies, so there is nothing to do{where}. {_HINT}"
+    if missing:
+        return f"The inventory {absent}."
+    if limit and not set(topologies).intersection(inside):
+        return f"The inventory has no topologies inside --limit {limit}."
+    return ""
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Any]:
+        return {"playbook_hosts": playbook_hosts}

@@ -1,0 +1,94 @@
+#!/usr/bin/python
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The documentation of the action plugin ``playbook_step``."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: playbook_step
+short_description: Internal - a step of the collection's playbooks and roles
+version_added: 0.1.0
+author:
+  - The selfheal.cluster maintainers (@selfheal)
+description:
+  - For the collection's own playbooks and roles only. It may change in any release.
+options:
+  step:
+    description:
+      - V(converge) and V(read) run all topologies of the play side by side.
+      - V(stats) adds the outcome of the current host to Ansible's custom statistics.
+      - V(table) and V(check) print C(converge_result) and C(converge_failure) of all topologies on the first host of
+        the play, and fail each host whose topology failed.
+      - V(check_options) validates the hooks and task files of a topology. V(find_typos) warns of misspelt variables.
+      - V(next) computes the next step of a topology with task files. O(data) has its options and the steps so far.
+    type: str
+    choices: [converge, read, stats, table, check, check_options, next, find_typos]
+    required: true
+  together:
+    description: For V(converge). V(false) leaves every topology to an ordinary task.
+    type: bool
+    default: true
+  node:
+    description: For V(read) and V(table). See O(selfheal.cluster.membership_info#module:node).
+    type: str
+  data:
+    description: For V(next).
+    type: raw
+  allow:
+    description: For V(check). The verdicts that count as whole.
+    type: list
+    elements: str
+    default: []
+  output:
+    description: For V(check). A file for the same facts as JSON.
+    type: path
+  page:
+    description: For V(table). See O(selfheal.cluster.report_files#module:page).
+    type: path
+  metrics:
+    description: For V(table). See O(selfheal.cluster.report_files#module:metrics).
+    type: path
+  title:
+    description: For V(table). See O(selfheal.cluster.report_files#module:title).
+    type: str
+    default: Clusters
+  refresh:
+    description: For V(table). See O(selfheal.cluster.report_files#module:refresh).
+    type: str
+    default: "0"
+  mode:
+    description: For V(table). See O(selfheal.cluster.report_files#module:mode).
+    type: raw
+    default: "0644"
+attributes:
+  check_mode:
+    description: Can run in check mode and return changed status prediction without modifying target.
+    support: full
+  diff_mode:
+    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
+    support: full
+  platform:
+    description: Platforms that the module runs on.
+    support: full
+    platforms: posix
+"""
+
+EXAMPLES = r"""
+- name: Converge all topologies of the play
+  selfheal.cluster.playbook_step:
+    step: converge
+  run_once: true
+"""
+
+RETURN = r"""
+topologies:
+  description: The result of each topology that is done, by host.
+  returned: for V(converge) and V(read)
+  type: dict
+pending:
+  description: The task file of the role P(selfheal.cluster.converge#role) that a host still has to run, by host.
+  returned: for V(converge) and V(read)
+  type: dict
+"""

@@ -1,0 +1,87 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Builds the request for a module's command from task arguments and from the variables of a topology's host."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from datetime import date
+from typing import Any
+
+from ansible.errors import AnsibleValueOmittedError
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible.module_utils.datatag import native_type_name
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Request, hints_for
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import secrets_in
+
+_SHORTEST_SECRET = 6
+"""A shorter secret often occurs inside other words, which are then masked too."""
+
+
+def arguments_from(
+    host: str, variables: Mapping[str, Any], options: Iterable[str], resolve: Callable[[str], Any]
+) -> dict[str, Any]:
+    """Return the module arguments that the ``topology_*`` variables of a host set.
+
+    :param options: the names of the arguments to look for.
+    :param resolve: returns the templated value of a variable.
+    """
+    arguments: dict[str, Any] = {}
+    for option, name in (("topology", "topology_name"), *((option, f"topology_{option}") for option in options)):
+        with suppress(AnsibleValueOmittedError):
+            if name in variables:
+                arguments[option] = resolve(name)
+    arguments["topology"] = arguments.get("topology") or host
+    return arguments
+
+
+def request_of(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode: bool) -> Request:
+    """Validate the arguments as a module would.
+
+    :raises TypeError: an argument has a type that cannot be passed to a module.
+    :raises ValueError: the arguments do not fit the spec.
+    """
+    given = _as_json(arguments)
+    validated = ArgumentSpecValidator(spec).validate(given)
+    params = validated.validated_parameters
+    # Validation can change a value's type, and turns a text such as "cookie=x" into a dictionary.
+    secrets = {str(value) for values in (given, params) for _path, value in secrets_in(spec, values)}
+    request = Request(params, check_mode, secrets, Display().verbosity)
+    if validated.error_messages:
+        raise ValueError(request.failure("; ".join(validated.error_messages) + hints_for(spec, arguments)))
+    return request
+
+
+def short_secrets(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> Iterator[str]:
+    """Yield a warning for each secret so short that masking it garbles the output."""
+    topology = str(arguments.get("topology") or "default")
+    for path, value in secrets_in(spec, arguments):
+        if 0 < len(str(value)) < _SHORTEST_SECRET:
+            yield (
+                f"topology {topology!r}: {'.'.join(path)} has fewer than {_SHORTEST_SECRET} characters. "
+                "Ansible masks them wherever they stand, in other words too; a longer one reads better"
+            )
+
+
+def _as_json(value: Any, option: str = "") -> Any:
+    """Return a copy as a module would receive it, without Ansible's template tags.
+
+    :raises TypeError: JSON cannot hold the value. The message names only its type, since it may be a secret.
+    """
+    try:
+        return json.loads(json.dumps(value, default=_date_as_text))
+    except TypeError as error:
+        if isinstance(value, Mapping):
+            for key, inner in value.items():
+                _as_json(inner, f"{option}.{key}" if option else key)
+        raise TypeError(f"{option}: {error}") from None
+
+
+def _date_as_text(value: Any) -> str:
+    if not isinstance(value, date):
+        raise TypeError(f"is of type {native_type_name(value)}, which no module can be given")
+    return value.isoformat()

@@ -1,0 +1,178 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Gives the runner all topologies of a play, and finds those that need tasks of the role ``converge``."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ansible import constants as C
+from ansible import context
+from ansible.errors import AnsibleError, AnsibleValueOmittedError
+from ansible.template import Templar
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
+from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import inventory_host
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
+    arguments_from,
+    request_of,
+    short_secrets,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import EventTailer, show
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import report_failure
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.role_options import RoleOptions
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import (
+    can_stand_in_for,
+    print_debug_log,
+    run_topologies,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import OWN, check_variables
+
+_INVALID = (AnsibleError, TypeError, ValueError)
+
+
+@dataclass(frozen=True)
+class TopologyHost:
+    """A topology's host, with the variables that a task on it would have."""
+
+    name: str
+    variables: Mapping[str, Any]
+    templar: Templar
+
+    def resolve(self, variable: str, default: Any = None) -> Any:
+        return self.templar.template(self.variables.get(variable, default))
+
+    def suits_runner(self) -> bool:
+        """Whether a module for this host would run on the controller, as the same user and with the same Python."""
+        return (
+            self.resolve("ansible_connection", C.config.get_config_value("DEFAULT_TRANSPORT")) == "local"
+            and not self.resolve("ansible_become", context.CLIARGS.get("become"))
+            and can_stand_in_for(str(self.resolve("ansible_python_interpreter")))
+        )
+
+    def request(self, command: Command, added: Mapping[str, Any], check_mode: bool) -> Request:
+        """Build the request from the host's variables and the ``added`` arguments.
+
+        :raises ValueError: a variable is misspelt or invalid.
+        """
+        problem = self.variables.get("topology_problem") or check_variables(
+            f"topology {self.name!r}", self.variables, lambda: self.resolve(OWN)
+        )
+        if problem:
+            raise ValueError(problem)
+
+        def resolve(variable: str) -> Any:
+            try:
+                return self.resolve(variable)
+            except AnsibleValueOmittedError:
+                raise
+            except AnsibleError as error:
+                raise ValueError(f"{variable.removeprefix('topology_')}: {error}") from error
+
+        arguments = {**arguments_from(self.name, self.variables, command.spec, resolve), **added}
+        request = request_of(arguments, command.spec, check_mode)
+        for warning in short_secrets(command.spec, arguments):
+            Display().warning(warning)
+        return request
+
+
+class Fleet:
+    """The topologies of a play.
+
+    After :meth:`run`, ``results`` has the result of each host that is done. ``pending`` names the task file of the role
+    that each of the other hosts must run, or that calls the hooks of a host that is done.
+
+    :param task: the task that runs once for the whole play; ``task_vars`` and ``templar`` are its own.
+    """
+
+    def __init__(self, task: Any, task_vars: Mapping[str, Any], templar: Templar, command: Command) -> None:
+        self._task = task
+        self._task_vars = task_vars
+        self._templar = templar
+        self._command = command
+        self._converges = "duration" in command.spec
+        self.results: dict[str, dict[str, Any]] = {}
+        self.pending: dict[str, str] = {}
+
+    def run(self, directory: str, together: bool, node: str | None) -> None:
+        """Run every topology that suits the runner.
+
+        :param together: False leaves every topology to an ordinary task.
+        :param node: the option of ``membership_info``.
+        """
+        hosts = self._select(together)
+        with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
+            path = Path(scratch, "events")
+            events = EventTailer(path, show)
+            added = {"events_file": str(path)} if self._converges else {"node": node}
+            requests = {}
+            for host, _options in hosts:
+                try:
+                    requests[host.name] = host.request(self._command, added, self._task.check_mode)
+                except _INVALID as error:
+                    self._fail(host, error)
+            if not requests:
+                return
+            if any(options.loops for _host, options in hosts) and self._converges:
+                for name, result in self.results.items():  # the table is hours away
+                    report_failure(str(path), name, result["msg"], is_final=True)
+            self.results.update(run_topologies(self._command, requests, directory, events, restart_loops=True))
+        for host, options in hosts:
+            result = self.results[host.name]
+            print_debug_log(result)
+            if self._converges and options.has_hook_for(result):
+                self.pending[host.name] = "hooks/run"
+
+    def _select(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
+        """Return the hosts for the runner. Each of the others either fails here or becomes pending."""
+        for_runner: list[tuple[TopologyHost, RoleOptions]] = []
+        for_role: list[tuple[TopologyHost, RoleOptions]] = []
+        for host in self._hosts():
+            try:
+                # Ansible checks the ``when`` of an import_playbook only for the first host of a run_once task.
+                if all(map(host.templar.evaluate_conditional, self._task.when)):
+                    options = RoleOptions(host.variables, host.resolve)
+                    is_checked = self._converges or "topology_facts" in host.variables
+                    if is_checked and (problem := options.problem(needs_fork=False)):
+                        raise ValueError(problem)
+                    suits = together and not options.has_task_files and host.suits_runner()
+                    (for_runner if suits else for_role).append((host, options))
+            except _INVALID as error:
+                self._fail(host, error)
+        if self._converges and for_role and any(options.loops for _host, options in (*for_runner, *for_role)):
+            # The role's tasks would not start until the runner's loops are over.
+            for_runner, for_role = [], [*for_runner, *for_role]
+        for host, options in for_role:
+            if self._converges and (problem := options.problem(needs_fork=True)):
+                self.results[host.name] = {"failed": True, "msg": problem}
+            elif options.has_task_files:
+                self.pending[host.name] = "main" if self._converges else "read"
+            else:
+                self.pending[host.name] = "driver/converge_with_hooks" if self._converges else "driver/inspect"
+        return for_runner
+
+    def _hosts(self) -> Iterator[TopologyHost]:
+        hostvars, play = self._task_vars["hostvars"], self._task.get_play()
+        of_play = {name: value for name, value in self._task_vars.items() if name.startswith("ansible_play_")}
+        # hostvars lacks the ``vars`` of an import_playbook.
+        has_play_vars = any(not name.startswith("__playbook") for name in play.get_vars())
+        for name in self._task_vars["ansible_play_hosts"]:
+            if not has_play_vars:
+                own = hostvars.raw_get(name)
+            elif host := inventory_host(hostvars, name):
+                own = self._task.get_variable_manager().get_vars(play=play, host=host, include_hostvars=False)
+            else:
+                self.pending[name] = "main" if self._converges else "read"
+                continue
+            variables = {**of_play, **own, "hostvars": hostvars}
+            yield TopologyHost(name, variables, self._templar.copy_with_new_env(available_variables=variables))
+
+    def _fail(self, host: TopologyHost, error: Exception) -> None:
+        is_named = repr(host.name) in str(error) or str(error).startswith("topology '")
+        message = str(error) if is_named else f"topology {host.name!r}: {error}"
+        self.results[host.name] = {"failed": True, "msg": message}

@@ -1,0 +1,94 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restarts a loop that fails while the loops of other topologies keep the runner going.
+
+No scheduler would start it again, and its result would not be shown for hours.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from typing import Any
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Request
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace, Retries, pace_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import check_rounds
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events_file import EventsFile
+
+_POLL_SECONDS = 0.5
+_SHORTEST = 0.1
+"""The shortest duration of a restarted loop, in seconds. A duration of 0 would mean a single run."""
+_DONE = ("connected", "pruned", "events")
+"""The result keys that accumulate over restarts."""
+
+
+def loop_seconds(duration: Any) -> float:
+    """Parse the option ``duration``. A wrong one counts as a single run, which then reports the error."""
+    try:
+        return duration_of("duration", duration)
+    except ClusterError:
+        return 0.0
+
+
+def supervise_loop(
+    run: Callable[[Request], dict[str, Any]], request: Request, is_interrupted: Callable[[], bool]
+) -> dict[str, Any]:
+    """Run a loop and return its result. Report a failure at once and retry, since a missing file may still appear.
+
+    A loop with an invalid option is not retried.
+    """
+    end = time.monotonic() + loop_seconds(request.params["duration"])
+    retries, params = Retries(), request.params
+    earlier: dict[str, Any] = {}
+    while True:
+        began = time.monotonic()
+        again = request._replace(params={**params, "duration": max(end - began, _SHORTEST)})
+        result = _merged(earlier, run(again))
+        if not result.get("failed") or is_interrupted() or (time.monotonic() >= end and not earlier):
+            return result
+        pace = _pace_of(request)
+        due = max(time.monotonic(), began + retries.pause(False, pace.pause(None))) if pace else end
+        if due >= end or result["msg"] != earlier.get("msg"):
+            report_failure(
+                request.params["events_file"], request.params["topology"], result["msg"], is_final=due >= end
+            )
+        while time.monotonic() < due < end and not is_interrupted():
+            time.sleep(_POLL_SECONDS)
+        if due >= end or is_interrupted():
+            return result
+        # memory_settle applies only to a change that was pending at the start.
+        earlier, params = result, {**params, "memory_settle": False}
+
+
+def _merged(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the later result, with the changes of the earlier attempts added."""
+    done = {key: [*earlier[key], *result.get(key, ())] for key in _DONE if earlier.get(key)}
+    return {**result, **done, **({"changed": True} if earlier.get("changed") else {})}
+
+
+def report_failure(events_file: str, topology: str, message: str, is_final: bool) -> None:
+    """Write a failure, already masked, to the events file, so that it is printed at once."""
+    problem = message.removeprefix(f"topology {topology!r}: ")
+    event, reason = (
+        ("ended", f"it failed: {problem}") if is_final else ("round_failed", f"{problem}; it is tried again")
+    )
+    described = {"time": utc_now(), "event": event, "node": None, "reason": reason, "observer": None}
+    with suppress(ClusterError):  # the message is in the result too
+        EventsFile(topology, events_file, lambda shown: shown).append(described)
+
+
+def _pace_of(request: Request) -> Pace | None:
+    """Return the loop's timing, or None if an option is invalid."""
+    try:
+        fail_on_of(request.params["fail_on"])
+        check_rounds(request.params["max_rounds"])
+        return pace_of(topology_of(request.params).source, request.params)
+    except ClusterError:
+        return None

@@ -1,0 +1,133 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The action plugin of the modules that work on one topology.
+
+It uses the runner when the module would run on the controller with the same user, Python and environment, which saves
+the second that Ansible needs to pack and start a module. Otherwise Ansible runs the ordinary module.
+"""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Mapping
+from contextlib import AbstractContextManager, nullcontext, suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ansible import constants as C
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
+    arguments_from,
+    request_of,
+    short_secrets,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import EventTailer, show
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import (
+    is_interrupted,
+    supervising_module,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import (
+    can_stand_in_for,
+    print_debug_log,
+    run_topologies,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import OWN, check_variables
+
+_ROLE = "selfheal.cluster.converge"
+
+
+class ModuleAction(ActionBase):
+    """A subclass sets ``module`` to the module's full name and ``command`` to its command."""
+
+    _supports_async = True
+    module: str
+    command: Command
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        super().run(tmp, task_vars)
+        variables = task_vars or {}
+        problem = self._problem_in(variables)
+        if problem:
+            return {"failed": True, "msg": problem}
+        arguments = self._arguments(variables)
+        for warning in short_secrets(self.command.spec, arguments):
+            Display().warning(warning)
+        if is_interrupted():
+            topology = arguments.get("topology") or "default"
+            return {"failed": True, "msg": f"topology {topology!r}: interrupted before it began"}
+        with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
+            events: AbstractContextManager[Any] = nullcontext()
+            if "events_file" in self.command.spec and self._is_local and not self._task.no_log:
+                path = arguments["events_file"] = arguments.get("events_file") or f"{directory}/events"
+                with suppress(OSError):  # the run reports what is wrong with the path
+                    events = EventTailer(Path(os.path.expandvars(path)).expanduser(), show)
+            result = self._result(arguments, variables, events)
+        if not self._task.no_log:
+            print_debug_log(result)
+        return result
+
+    def _result(
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
+    ) -> dict[str, Any]:
+        if self._runner_can_stand_in(variables):
+            try:
+                request = request_of(arguments, self.command.spec, self._task.check_mode)
+            except (TypeError, ValueError):
+                pass  # the module reports invalid arguments in Ansible's usual words
+            else:
+                return run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]
+        with events, supervising_module():
+            return self._execute_module(
+                self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
+            )
+
+    def _problem_in(self, variables: Mapping[str, Any]) -> str | None:
+        """Return the error that the inventory found in this host's topology, or an error about misspelt variables.
+
+        This is checked here because a separate task would cost time for every topology.
+        """
+        in_role = variables.get("ansible_role_name") == _ROLE
+        if variables.get("topology_problem") and (in_role or not self._task.args.get("strategy")):
+            return str(variables["topology_problem"])
+        if not in_role and "topologies" not in variables.get("group_names", ()):
+            return None
+        subject = f"topology {self._task.args.get('topology') or variables['inventory_hostname']!r}"
+        return check_variables(subject, variables, partial(self._templar.template, variables.get(OWN)))
+
+    def _arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        """Merge the task's arguments with the host's ``topology_*`` variables.
+
+        An argument replaces the whole variable. In the role it is the other way round, since the arguments of its tasks
+        can only come from the user's ``module_defaults``.
+        """
+        given = dict(self._task.args)
+
+        def from_variables(options: list[str]) -> dict[str, Any]:
+            host = variables.get("inventory_hostname", "")
+            return arguments_from(host, variables, options, lambda name: self._templar.template(variables[name]))
+
+        if variables.get("ansible_role_name") == _ROLE:
+            return {**given, **from_variables(list(self.command.spec))}
+        is_topology = "topology_strategy" in variables or "topologies" in variables.get("group_names", ())
+        if "strategy" in given or not is_topology:
+            return given
+        return {**from_variables([option for option in self.command.spec if option not in given]), **given}
+
+    @property
+    def _is_local(self) -> bool:
+        """Whether the module would run as a child of this process, as the same user."""
+        return self._connection.transport == "local" and self._connection.become is None and not self._task.async_val
+
+    def _runner_can_stand_in(self, variables: Mapping[str, Any]) -> bool:
+        # Ansible enforces ``timeout`` with an exception, which could end a run in the middle of a change.
+        if not self._is_local or any(self._task.environment or ()) or self._task.timeout:
+            return False
+        target = self._task.delegate_to
+        of_target = variables["ansible_delegated_vars"][target] if target else variables
+        interpreter = C.config.get_config_value("INTERPRETER_PYTHON", variables=of_target)
+        return can_stand_in_for(str(self._templar.template(interpreter)))

@@ -1,0 +1,107 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The options of a topology that only the role ``converge`` has: hooks, and task files in place of a driver."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from ansible.errors import AnsibleUndefinedVariable, AnsibleValueOmittedError
+from ansible.module_utils.datatag import native_type_name
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import loop_seconds
+
+HOOKS = {
+    "joined": "on_join",
+    "left": "on_leave",
+    "verdict_changed": "on_verdict",
+    "awaiting_start": "on_awaiting_start",
+}
+"""The option that names the hook for each event or refusal. The role's variables hold the same table."""
+_DRIVER_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
+_DRIVER_OPTIONS = ("driver", "driver_config", "connect", "disconnect", "list_nodes")
+_ALL_THREE = "list_nodes_tasks, connect_tasks and disconnect_tasks"
+
+
+class RoleOptions:
+    """Reads the options from the variables of a topology's host.
+
+    :param resolve: returns the templated value of a variable.
+    """
+
+    def __init__(self, variables: Mapping[str, Any], resolve: Callable[[str], Any]) -> None:
+        self._variables = variables
+        self._resolve = resolve
+        named = ((option, self._value(option)) for option in (*HOOKS.values(), *_DRIVER_TASKS))
+        self._files = {option: file for option, file in named if file}
+        self.has_task_files = any(option in self._files for option in _DRIVER_TASKS)
+        self.loops = loop_seconds(self._value("duration")) > 0
+
+    def has_hook_for(self, result: Mapping[str, Any]) -> bool:
+        happened = {event["event"] for event in result.get("events", ())}
+        happened |= {refusal["reason"] for refusal in result.get("refused", ())}
+        return any(HOOKS[name] in self._files for name in happened & HOOKS.keys())
+
+    def problem(self, needs_fork: bool) -> str | None:
+        """Return one message with everything that is wrong, or None.
+
+        :param needs_fork: whether the topology runs as an ordinary task, so that a loop occupies one of the forks.
+        """
+        problems = "; ".join((*self._missing_files(), *self._conflicts(), *self._loop_problems(needs_fork)))
+        name = self._value("name") or self._variables["inventory_hostname"]
+        return f"topology {str(name)!r}: {problems}" if problems else None
+
+    def _missing_files(self) -> Iterator[str]:
+        directory = self._value("directory") or self._variables["playbook_dir"]
+        for option, file in self._files.items():
+            if not isinstance(file, str):
+                yield f"{option}: must be the path of one task file, but is of type {native_type_name(file)}"
+            elif not os.path.isfile(path := os.path.join(directory, os.path.expanduser(file))):
+                yield f"{option}: there is no file {path}"
+
+    def _conflicts(self) -> Iterator[str]:
+        if not self.has_task_files:
+            if "topology_facts" in self._variables:
+                yield f"facts: is for {_ALL_THREE}; a driver knows its own"
+            return
+        given = [option for option in _DRIVER_TASKS if option in self._files]
+        if missing := [option for option in _DRIVER_TASKS if option not in given]:
+            yield f"{' and '.join(missing)}: is required too, with {' and '.join(given)}"
+        if of_drivers := [option for option in _DRIVER_OPTIONS if f"topology_{option}" in self._variables]:
+            yield f"{', '.join(of_drivers)}: is an option of drivers, and {_ALL_THREE} stand in the place of one"
+        if "topology_lock_timeout" in self._variables:
+            yield (
+                f"lock_timeout: is for drivers; a run with {_ALL_THREE} waits for no other one: it ends without a"
+                " change while another one changes the cluster"
+            )
+
+    def _loop_problems(self, needs_fork: bool) -> Iterator[str]:
+        try:
+            duration_of("duration", self._value("duration") or 0)
+        except OptionError as error:
+            yield str(error)
+        if not self.loops:
+            return
+        as_scheduled = "instead, as the role selfheal.cluster.schedule does"
+        if self.has_task_files:
+            yield f"duration: is for drivers; with {_ALL_THREE} run the playbook again and again {as_scheduled}"
+        if "on_awaiting_start" in self._files:
+            yield f"on_awaiting_start: is for single runs: leave duration out, and run often {as_scheduled}"
+        if needs_fork:
+            hosts, forks = len(self._variables["ansible_play_hosts_all"]), self._variables["ansible_forks"]
+            if forks < hosts:
+                yield (
+                    f"duration: the play has {hosts} hosts and Ansible works on {forks} at the same time, so that the"
+                    f" rest would not be converged until the first are over: run with --forks {hosts}"
+                )
+
+    def _value(self, option: str) -> Any:
+        """Return None for a variable that is unset or undefined, as the role's ``default`` filters do."""
+        try:
+            return self._resolve(f"topology_{option}") if f"topology_{option}" in self._variables else None
+        except (AnsibleUndefinedVariable, AnsibleValueOmittedError):
+            return None

@@ -1,0 +1,186 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The runner: runs a module's command for one topology or a thousand, side by side in one controller process.
+
+Each topology has a thread and an event loop, so a topology that hangs or fails does not hold up the others.
+"""
+
+from __future__ import annotations
+
+import os
+import resource
+import shutil
+import signal
+import sys
+import tempfile
+import threading
+from collections import deque
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext, redirect_stderr, redirect_stdout, suppress
+from functools import cache, partial
+from multiprocessing import parent_process
+from typing import Any
+
+from ansible import constants as C
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, execute
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.signals import ending_threads
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.child_process import ChildProcess, Send
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import supervising_runner
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import (
+    loop_seconds,
+    report_failure,
+    supervise_loop,
+)
+
+_MAX_THREADS = 100
+"""The most single runs at a time. Loops must all run at once."""
+_MAX_OPEN_FILES = 65536
+_OPEN_FILES_PER_RUN = 32
+"""An estimate: one for each member, and a few for the event loop and the state directory."""
+_POLL_SECONDS = 0.5
+
+
+def run_topologies(
+    command: Command,
+    requests: Mapping[str, Request],
+    directory: str,
+    events: AbstractContextManager[Any],
+    restart_loops: bool = False,
+) -> dict[str, dict[str, Any]]:
+    """Run the command for each request, and return what the module would have returned, under the request's key.
+
+    :param directory: where relative paths start.
+    :param events: prints events during the runs. It is entered after the fork, since it starts a thread.
+    :param restart_loops: whether a loop that fails is started again until its duration is over.
+    """
+    with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
+
+        def work(send: Send) -> None:
+            os.chdir(directory)
+            # The kubernetes client writes keys to temporary files. Its atexit handler does not run in a fork.
+            tempfile.tempdir = scratch
+            with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
+                run_in_threads(command, requests, send, restart_loops)
+
+        with ChildProcess(work) as child, events, supervising_runner():
+            results = dict(child.results())
+    lost = (
+        f"{child.killed_by or 'an error'} ended the process of all runs before this one was over; running again is"
+        " safe. A system that is out of memory does this: give it more, or choose fewer with --limit"
+    )
+    return {key: results.get(key) or _failed(request, lost) for key, request in requests.items()}
+
+
+def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send, restart_loops: bool = False) -> None:
+    """Run the command for each request, and send each result as soon as it is ready."""
+    has_loops = any(map(_is_loop, requests.values()))
+    open_files = _raise_open_files_limit()
+    limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
+    first, waiting = list(requests.items())[:limit], deque(list(requests.items())[limit:])
+    with sharing(), _shared_watches(has_loops and len(requests) > 1), ending_threads() as is_interrupted:
+
+        def result_for(request: Request) -> dict[str, Any]:
+            if is_interrupted():
+                return _failed(request, "interrupted before it began")
+            if restart_loops and _is_loop(request):
+                return supervise_loop(partial(result_of, command), request, is_interrupted)
+            return result_of(command, request)
+
+        def work(key: str, request: Request) -> None:
+            send(key, result_for(request))
+            with suppress(IndexError):
+                while True:
+                    key, request = waiting.popleft()
+                    send(key, result_for(request))
+
+        threads, without_thread = [], []
+        for key, request in first:
+            thread = threading.Thread(target=work, args=(key, request))
+            try:
+                thread.start()
+                threads.append(thread)
+            except RuntimeError as error:
+                if restart_loops and _is_loop(request):
+                    advice = "allow more processes or memory, or choose fewer topologies"
+                    failed = _failed(request, f"{error} for its loop: {advice}")
+                    report_failure(request.params["events_file"], request.topology, failed["msg"], is_final=True)
+                    send(key, failed)
+                else:
+                    without_thread.append((key, request))
+        _join(threads)
+        for key, request in without_thread:
+            work(key, request)
+
+
+def result_of(command: Command, request: Request) -> dict[str, Any]:
+    """Run the command, and return what the module would have returned."""
+    done = execute(command, request)
+    values, warnings = done.returned
+    result: dict[str, Any] = request.masked(values)
+    if warnings:
+        result["warnings"] = [str(request.masked(warning)) for warning in warnings]
+    return result if done.problem is None else {**result, **_failed(request, done.problem)}
+
+
+def print_debug_log(result: dict[str, Any]) -> None:
+    """Move the debug log from a result to the terminal, where its lines are easier to read."""
+    if lines := result.pop("debug_log", None):
+        Display().vvv("\n".join(lines))
+
+
+@cache
+def can_stand_in_for(interpreter: str) -> bool:
+    """Whether the runner behaves as a local module would under this Python interpreter.
+
+    The directories are compared too, since two virtual environments can link to the same program.
+    """
+    found, own = shutil.which(interpreter) or "", sys.executable
+    try:
+        return (
+            sys.platform != "darwin"  # macOS kills a forked process that looks up the system's proxy
+            and os.path.isabs(found)  # Ansible resolves a relative path from another directory
+            and os.path.samefile(found, own)
+            and os.path.samefile(os.path.dirname(found), os.path.dirname(own))
+        )
+    except OSError:
+        return False
+
+
+def _failed(request: Request, problem: str) -> dict[str, Any]:
+    return {"failed": True, "msg": request.failure(problem)}
+
+
+def _is_loop(request: Request) -> bool:
+    return loop_seconds(request.params.get("duration")) > 0 and not request.check_mode
+
+
+def _join(threads: Sequence[threading.Thread]) -> None:
+    """Wait for the threads, and interrupt their runs if the parent process is gone."""
+    worker = parent_process()
+    parent = worker.pid if worker else os.getppid()
+    for thread in threads:
+        while thread.is_alive():
+            # Only the main thread runs signal handlers, and a signal delivered to another thread does not wake it.
+            thread.join(_POLL_SECONDS)
+            if os.getppid() != parent:
+                parent = os.getppid()
+                os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _shared_watches(is_needed: bool) -> AbstractContextManager[None]:
+    if not is_needed:
+        return nullcontext()
+    from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import shared_watches
+
+    return shared_watches()
+
+
+def _raise_open_files_limit() -> int:
+    """Raise the soft limit, which is often 1,024, and return it. Each member that is queried takes one file."""
+    with suppress(OSError, ValueError):
+        _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, _MAX_OPEN_FILES) if hard > 0 else _MAX_OPEN_FILES, hard))
+    return resource.getrlimit(resource.RLIMIT_NOFILE)[0]

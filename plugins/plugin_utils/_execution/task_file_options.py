@@ -1,0 +1,77 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Validates the options of a topology whose members are read and changed by task files."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DEFAULT_DRIVER
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import (
+    POLICY_SPEC,
+    check_protect,
+    policy_of,
+    policy_warnings,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_taken, pause_of, watch_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks import OPTIONS
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_steps import next_step
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import FACTS_SPEC
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
+    PluginError,
+    checked,
+    plain,
+    source_from,
+)
+
+_OPTIONS_SPEC: dict[str, dict[str, Any]] = {
+    "check_mode": {"type": "bool", "default": False},
+    "facts": {"type": "dict", "default": {}, "apply_defaults": True, "options": FACTS_SPEC},
+    "fail_on": {"type": "list", "elements": "str", "default": []},
+    "full": {"type": "bool", "default": False},
+    "inspect": {"type": "bool", "default": False},
+    "learned": {"type": "list", "default": []},
+    "max_rounds": {"type": "int", "default": 5},
+    "memory": {"type": "str"},
+    "paused_until": {"type": "str"},
+    "policy": {"type": "dict", "default": {}, "apply_defaults": True, "options": POLICY_SPEC},
+    "watch": {"type": "str"},
+}
+
+
+def step_for(log: Any, strategy: Any, config: Any = None, topology: str = "default", **options: Any) -> dict[str, Any]:
+    """Return the next step for the role's tasks; see :func:`next_step`.
+
+    :raises AnsibleActionFail: an option is invalid, or the log does not fit the run.
+    """
+    try:
+        source = source_from(topology, {"strategy": strategy, "config": config or {}})
+        given = checked(topology, _OPTIONS_SPEC, options)
+        rules = rules_of(DeclaredFacts(**given.pop("facts")))
+        check_taken("tasks in the place of a driver", OPTIONS, given)
+        policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_lack_live)
+        check_protect(policy.protect)
+        unused = tuple(policy_warnings(policy, "task files"))
+        if watch_of(given.pop("watch") or False):
+            unused += ("watch: has no effect with task files, which make a single run: set watch to auto",)
+        # The driver of topologies that name none: so membership_pause finds the memory of this one.
+        wanted = Topology(
+            source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(given.pop("paused_until")), warnings=unused
+        )
+        step, warnings = next_step(plain(log), wanted, rules, **given)
+    except ClusterError as error:
+        problem = f"topology {topology!r}: {error}"
+    except (PluginError, ValueError) as error:
+        problem = str(error)
+    else:
+        for warning in warnings:
+            Display().warning(warning)
+        return dict(step)
+    raise AnsibleActionFail(problem)

@@ -1,0 +1,63 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads the outcome of each topology from its host's variables, and turns it into Ansible's failures and statistics."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Any
+
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.inert import inert
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import OK, UNTOLD, code_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, by_name, reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import RUN_FAILED, status_of
+
+
+def readings_of(hosts: Iterable[str], hostvars: Any) -> list[TopologyReading]:
+    """Return the outcomes of those hosts that were worked on."""
+    return [one for host in hosts if (one := reading_of(host, hostvars.raw_get(host)))]
+
+
+def reading_of(host: str, variables: Mapping[str, Any]) -> TopologyReading | None:
+    """Return the outcome of one host, or None if the last run left the host out."""
+    run = variables.get("__playbook_run") or {}
+    if "pending" in run and host not in run["topologies"] and host not in run["pending"]:
+        return None
+    result, failure = variables.get("converge_result") or {}, variables.get("converge_failure")
+    if failure is None and (not result or result.get("skipped")):
+        return None
+    return reading(host, result, str(failure or ""))
+
+
+def failure_of(one: TopologyReading, allow: Collection[str] | None) -> dict[str, Any]:
+    """Return the result with which the topology's host fails, which is empty if it does not.
+
+    :param allow: for a check, the verdicts that count as whole. None fails only the runs that failed.
+    """
+    status = status_of(one)
+    if allow is None:
+        fails, is_unknown = bool(one.failure), one.host_unreachable
+        message = f"topology {one.topology!r}: {'' if status == RUN_FAILED else f'{status.label}, and '}the run failed"
+    else:
+        fails, is_unknown = code_of(one, allow) != OK, code_of(one, allow) == UNTOLD
+        message = f"{one.topology}: {status.label}"
+    # "shown" tells the callback summary that the cause is already printed.
+    return {"unreachable" if is_unknown else "failed": True, "shown": True, "msg": message} if fails else {}
+
+
+def custom_stats(readings: Sequence[TopologyReading]) -> dict[str, Any]:
+    """Return the ``ansible_stats`` of a result, which AWX keeps as the job's artifacts.
+
+    AWX passes them to the next job of a workflow as variables, so no name in them may be a template.
+    """
+    topologies = {
+        inert(one.topology): {
+            "verdict": one.verdict or "run_failed",
+            "connected": sorted({inert(row.node) for row in one.connected or ()}),
+            "pruned": sorted({inert(row.node) for row in one.pruned or ()}),
+            "refused": {inert(row.node): row.reason for row in one.refused},
+        }
+        for one in by_name(readings)
+    }
+    return {"data": {"selfheal_cluster": topologies}, "per_host": False, "aggregate": True}

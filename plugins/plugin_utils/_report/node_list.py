@@ -1,0 +1,140 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The list of a topology's nodes by island, with remarks on each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import mesh_drawing as graph
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped, readable
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import ONE_END, TopologyReading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import count
+
+_MOST_LISTED = 14
+"""Islands of more nodes are folded, and those of their nodes that have a remark are listed."""
+_MOST_PARTNERS = 12
+_MOST_REMARKED = 200
+_KEPT: dict[str, str] = {
+    Reason.NOT_READY: "not ready",
+    Reason.TERMINATING: "stopping",
+    Reason.OUT_OF_SCOPE: "outside the scope, so it is left alone",
+}
+
+
+class NodeRow(NamedTuple):
+    """``number`` is the one that it has in the picture."""
+
+    number: int
+    name: str
+    classes: str
+    remarks: list[str]
+
+
+class NodeGroup(NamedTuple):
+    """``left`` is how many are not shown."""
+
+    title: str
+    nodes: list[NodeRow]
+    is_folded: bool = False
+    left: int = 0
+
+
+def node_groups(reading: TopologyReading) -> Iterator[NodeGroup]:
+    remarks = _Remarks(reading)
+    most = _MOST_LISTED if len(reading.order) <= graph.MOST_NODES else 0
+    folded: list[str] = []
+    for title, names in _groups(reading):
+        is_folded = len(names) > most
+        yield NodeGroup(title, [remarks.row(name, bare=is_folded) for name in names], is_folded)
+        folded += names if is_folded else ()
+    found = [name for name in folded if remarks.of(name)]
+    if found:
+        title = f"With something to say · {count(found, 'node')}"
+        shown = [remarks.row(name) for name in found[:_MOST_REMARKED]]
+        yield NodeGroup(title, shown, left=len(found) - len(shown))
+
+
+def _groups(reading: TopologyReading) -> Iterator[tuple[str, Sequence[str]]]:
+    """The nodes of each island under its title; islands of one node, which come last, share one."""
+    large = [island for island in reading.islands if len(island) > 1]
+    alone = [name for island in reading.islands[len(large) :] for name in island]
+    for number, island in enumerate(large, start=1):
+        yield f"Island {number} · {count(island, 'node')}", island
+    if len(alone) == 1:
+        yield f"Island {len(reading.islands)} · 1 node", alone
+    elif alone:
+        yield f"Islands {len(large) + 1} to {len(reading.islands)} · 1 node each", alone
+    if reading.unseen:
+        yield f"In no island · {count(reading.unseen, 'node')}", reading.unseen
+
+
+class _Remarks:
+    def __init__(self, reading: TopologyReading) -> None:
+        self._reading = reading
+        self._number = {name: number for number, name in enumerate(reading.order, start=1)}
+        self._island = {name: number for number, island in enumerate(reading.islands, start=1) for name in island}
+        self._partners = _partners(reading)
+        self._plan: dict[str, list[str]] = {}
+        for line in reading.plan or ():
+            self._plan.setdefault(line.node, []).append(_planned(line.action, line.reason))
+
+    def row(self, name: str, bare: bool = False) -> NodeRow:
+        island = self._island.get(name, 0)
+        dark = name in self._reading.unreachable or not island
+        undesired = name in self._reading.undesired
+        classes = f"chip {graph.colour(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
+        return NodeRow(self._number[name], name, classes, [] if bare else self.of(name))
+
+    def of(self, name: str) -> list[str]:
+        reading = self._reading
+        said = []
+        if name in reading.undesired:
+            since = reading.missing_since.get(name)
+            said.append(f"not desired since {readable(since)}" if since else "not desired")
+        if name in reading.unreachable:
+            said.append(f"gave no answer: {clipped(reading.unreachable[name], 400)}")
+        elif reading.was_read and name in reading.desired and name not in reading.members:
+            said.append("not read")
+        said += _seat(name, reading)
+        missing, one_sided = self._partners.get(name, ([], []))
+        said += [f"lacks the link with {self._numbers(missing)}"] if missing else []
+        said += [f"only one end lists the link with {self._numbers(one_sided)}"] if one_sided else []
+        return [*said, *(text for text in dict.fromkeys(self._plan.get(name, ())) if text)]
+
+    def _numbers(self, names: Sequence[str]) -> str:
+        numbers = sorted(self._number[name] for name in names)
+        shown = ", ".join(map(str, numbers[:_MOST_PARTNERS]))
+        return shown if len(numbers) <= _MOST_PARTNERS else f"{shown} and {len(numbers) - _MOST_PARTNERS} more"
+
+
+def _seat(name: str, reading: TopologyReading) -> Iterator[str]:
+    """What matters where members vote."""
+    if name == reading.leader:
+        yield "leader"
+    seat = reading.seats.get(name)
+    if seat and seat.state == "unstarted":
+        yield "was added and has never run"
+    elif seat and seat.state == "dead":
+        yield "most voters have lost it too"
+    if seat and not seat.votes:
+        yield "no vote yet"
+
+
+def _planned(action: str, reason: str) -> str:
+    return {"connect": "would be connected", "prune": "would be pruned", "keep": _KEPT.get(reason, reason)}.get(
+        action, ""
+    )
+
+
+def _partners(reading: TopologyReading) -> Mapping[str, tuple[list[str], list[str]]]:
+    """For each node the peers of its island to which the link is missing, and those with a link that one end lists."""
+    partners: dict[str, tuple[list[str], list[str]]] = {}
+    for one, other in (pair for island in reading.islands for pair in reading.missing(island)):
+        kind = int(reading.mark(one, other) == ONE_END)
+        for name, partner in ((one, other), (other, one)):
+            partners.setdefault(name, ([], []))[kind].append(partner)
+    return partners

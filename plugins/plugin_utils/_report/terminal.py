@@ -1,0 +1,106 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Prints the topologies of a play on the terminal."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from difflib import unified_diff
+from typing import Any
+
+from ansible import constants as C
+from ansible.errors import AnsibleActionFail
+from ansible.utils.color import ANSIBLE_COLOR, stringc
+from ansible.utils.display import Display
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
+    check_lines,
+    document,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.node_explanation import stories
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import TableLine, diagrams, table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import (
+    BAD,
+    GOOD,
+    NOTICE,
+    WARN,
+)
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.writing import path_of, write_files
+
+_COLOURS = {BAD: "COLOR_ERROR", WARN: "COLOR_WARN", NOTICE: "COLOR_CHANGED", GOOD: "COLOR_OK"}
+_COLUMNS_OF_A_PIPE = 79
+_SHOWN_BY_AWX = 1024
+"""The characters of a message that the page of a job shows: the default of AWX's EVENT_STDOUT_MAX_BYTES_DISPLAY."""
+
+
+def show_table(
+    readings: Sequence[TopologyReading], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
+) -> dict[str, Any]:
+    """Print the table, or the explanation of one node. Return the result of writing the page and the metrics."""
+    node, width = options["node"], _terminal_width()
+    lines = stories(node, readings, width) if node else table(readings, check_mode, width)
+    _print([*diagrams(readings), *lines] if Display().verbosity else lines)
+    return write_files(readings, options, variables, check_mode)
+
+
+def show_check(readings: Sequence[TopologyReading], allow: Sequence[str], output: str | None) -> None:
+    """Print one line for each topology, and write the same facts as JSON to ``output``."""
+    _print(check_lines(readings, allow))
+    if output:
+        path = path_of(output)
+        try:
+            ReportFile(path, document(readings, allow, utc_now()), 0o644, str).write(check_mode=False)
+        except OSError as error:
+            raise AnsibleActionFail(f"check_output: {path} cannot be written: {error.strerror}") from error
+
+
+def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
+    """Print the diff of each topology that changed.
+
+    Ansible prints a diff only for a changed task, and the recap would count that task for the first topology.
+    """
+    lines = []
+    for name, result in results.items():
+        if result.get("changed") and "diff" in result:
+            before, after = (result["diff"][side].splitlines() for side in ("before", "after"))
+            diff = unified_diff(before, after, f"before: {name}", f"after: {name}", lineterm="")
+            lines += [TableLine(line, {"-": BAD, "+": GOOD}.get(line[0], NOTICE)) for line in diff]
+    if lines:
+        _print(lines)
+
+
+def _print(lines: Sequence[TableLine]) -> None:
+    """Print the lines in as few messages as possible, on the standard error if the standard output is JSON."""
+    callback = str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
+    for message in _messages(map(_coloured, lines), _SHOWN_BY_AWX if callback == "awx_display" else sys.maxsize):
+        Display().display(message, stderr="json" in callback, screen_only=True)
+    Display().display("\n".join(line.text for line in lines), log_only=True)
+
+
+def _terminal_width() -> int:
+    """The columns of the terminal, 0 where there is none."""
+    columns = int(Display().columns or 0)
+    return columns if ANSIBLE_COLOR or columns != _COLUMNS_OF_A_PIPE else 0
+
+
+def _coloured(line: TableLine) -> str:
+    colour = getattr(C, _COLOURS[line.level])
+    return str(stringc(line.text, colour)) if colour else line.text
+
+
+def _messages(lines: Iterable[str], longest: int) -> Iterator[str]:
+    """Whole lines, joined up to that many characters as a terminal gets them."""
+    taken: list[str] = []
+    length = 0
+    for line in lines:
+        if taken and length + len(line) > longest:
+            yield "\n".join(taken)
+            taken, length = [], 0
+        taken.append(line)
+        length += len(f"{line}\r\n")
+    if taken:
+        yield "\n".join(taken)

@@ -1,0 +1,10 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Connect what is missing and prune what no longer belongs
+  selfheal.cluster.membership:
+  register: converge_result
+  # The playbooks report a failure once, in their table.
+  ignore_unreachable: "{{ __converge_fails_later | default(false) }}"
+  failed_when: converge_result is failed and not __converge_fails_later | default(false)

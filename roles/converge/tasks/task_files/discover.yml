@@ -1,0 +1,27 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Wait before the source is asked again
+  ansible.builtin.wait_for:
+    timeout: "{{ __converge_next.pause | round(0, 'ceil') | int }}"
+  check_mode: false
+  when: __converge_next.pause > 0
+
+- name: Discover the desired nodes
+  selfheal.cluster.nodes_info:
+    topology: "{{ __converge_name }}"
+    strategy: "{{ topology_strategy }}"
+    config: "{{ topology_config | default(omit) }}"
+    attempt: "{{ __converge_next.attempt }}"
+  register: __converge_listing
+  # What a failed discovery ends is for the round to say: while a prune is being confirmed, the prune alone
+  failed_when: __converge_listing.status is not defined
+
+- name: Record the discovery
+  ansible.builtin.set_fact:
+    __converge_log: "{{ __converge_log + [{'step': 'discover', 'listing': __converge_discovery}] }}"
+  vars:
+    __converge_discovery: >-
+      {{ __converge_listing | dict2items
+         | selectattr('key', 'in', ['nodes', 'status', 'reasons', 'still_running', 'answers', 'notes']) | items2dict }}

@@ -1,0 +1,23 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Set converge_result
+  ansible.builtin.set_fact:
+    converge_result: "{{ __converge_next.result }}"
+
+- name: Fail with the reason
+  ansible.builtin.fail:
+    msg: "{{ __converge_next.msg }}"
+  when: __converge_next.step == 'fail'
+
+- name: Show the views before and after
+  ansible.builtin.debug:
+    msg: "{{ ['before'] + __converge_before + ['', 'after'] + __converge_after }}"
+  vars:
+    __converge_before: "{{ converge_result.diff.before.splitlines() }}"
+    __converge_after: "{{ converge_result.diff.after.splitlines() }}"
+  when:
+    - ansible_diff_mode
+    - converge_result.diff is defined
+    - __converge_before != __converge_after

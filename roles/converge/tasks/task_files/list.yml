@@ -1,0 +1,34 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Wait before the views are read again
+  ansible.builtin.wait_for:
+    timeout: "{{ __converge_next.pause | round(0, 'ceil') | int }}"
+  check_mode: false
+  when: __converge_next.pause > 0
+
+- name: Set the nodes to ask and clear their answers
+  ansible.builtin.set_fact:
+    converge_nodes: "{{ __converge_next.nodes }}"
+    converge_views:
+    converge_unreachable: {}
+    converge_down: {}
+
+- name: List the views and record them
+  block:
+    - name: Run the task file that lists the views
+      ansible.builtin.include_tasks:
+        file: "{{ __converge_files.list_nodes_tasks }}"
+        # They only read, and in check mode a skipped command would look like one that printed nothing
+        apply:
+          check_mode: false
+
+    - name: Record the views
+      ansible.builtin.set_fact:
+        __converge_log: "{{ __converge_log + [{'step': 'list', 'views': converge_views, 'unreachable': converge_unreachable, 'down': converge_down}] }}"
+
+  rescue:
+    - name: Record that the task file failed
+      ansible.builtin.set_fact:
+        __converge_log: "{{ __converge_log + [{'step': 'list', 'problem': ansible_failed_result.msg | default('a task failed', true)}] }}"

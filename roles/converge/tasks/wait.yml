@@ -1,8 +1,0 @@
----
-# Copyright (c) 2026, the selfheal.cluster maintainers
-# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
-- name: Wait for the pause between two attempts
-  ansible.builtin.wait_for:
-    timeout: "{{ __converge_next.pause | round(0, 'ceil') | int }}"
-  check_mode: false

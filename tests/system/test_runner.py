@@ -1,0 +1,385 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""All topologies of an inventory in one process: each as if it were alone."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+from datetime import datetime, timezone
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from tests.harness.ansible.background import run_playbook
+from tests.harness.ansible.command import RUNNER, Ansible
+from tests.harness.dns.faults import faulty_nameserver, silence
+from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole
+from tests.harness.erlang.simulated import address, simulated
+from tests.harness.kubernetes.credential_plugin import CredentialPlugin
+from tests.harness.kubernetes.double import kube_api
+from tests.harness.kubernetes.watching import params_of, requests
+from tests.harness.loopback import free_port
+from tests.harness.waiting import wait_until
+
+CONVERGE = "selfheal.cluster.converge"
+LONG = 60
+OF_ONE = 5
+"""The threads of a process in which one run waits for a nameserver."""
+
+pytestmark = pytest.mark.long
+
+
+def topology(nodes: list[Beam], **options: Any) -> dict[str, Any]:
+    return {
+        "strategy": "static",
+        "config": {"nodes": [node.name for node in nodes]},
+        "driver_config": {"cookie": COOKIE, "port": nodes[0].port},
+        **options,
+    }
+
+
+def inventory(directory: Path, **topologies: Any) -> Path:
+    file = directory / "app.cluster.yml"
+    file.write_text(yaml.safe_dump({"plugin": "selfheal.cluster.nodes", "discover": False, "topologies": topologies}))
+    return file
+
+
+def test_what_is_wrong_with_one_topology_is_its_own(ansible: Ansible, tmp_path: Path) -> None:
+    with (
+        beams(2) as one,
+        beams(2, basename="web") as other,
+        beams(2, basename="tell") as third,
+        faulty_nameserver(silence) as silent,
+    ):
+        file = inventory(
+            tmp_path,
+            split=topology(one),
+            web=topology(other),
+            hanging={
+                "strategy": "dns",
+                "config": {"query": "x.test", "node_basename": "x", "timeout": 3, **silent.config},
+                "driver_config": {"cookie": COOKIE},
+            },
+            misspelt=topology(one, polcy={}),
+            telling=topology(third, on_join="told.yml"),
+        )
+        told = "{{ inventory_hostname }} has {{ converge_event.node }}"
+        (tmp_path / "told.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": told}}]))
+        arguments = (CONVERGE, "-i", str(file), "-e", f"report_page={tmp_path / 'status.html'}")
+        checked = ansible.playbook(*arguments, "--check", "--diff", "--limit", "split")
+        assert re.search(r"split +split +1/2 .* would connect 1", checked.stdout), checked.output
+        assert "--- before: split" in checked.stdout
+        assert not is_whole(one)
+        run = ansible.playbook(*arguments)
+        assert run.code == 2, run.output
+        assert is_whole(one)
+        assert is_whole(other)
+        lines = {line.split()[0]: line for line in run.stdout.splitlines() if re.match(r"[a-z]+  +\w", line)}
+        assert {name: line.split()[1] for name, line in lines.items() if name in ("split", "web")} == {
+            "split": "whole",
+            "web": "whole",
+        }
+        assert "connected 1" in lines["split"]
+        assert "hanging: discovery failed" in run.stdout
+        assert "did you mean policy?" in run.stdout
+        assert re.search("telling has tell@", run.stdout), run.stdout
+        page = (tmp_path / "status.html").read_text()
+        assert all(f">{name}<" in page for name in ("split", "web", "hanging"))
+        assert COOKIE not in run.output + page
+
+
+def test_each_is_read_as_a_task_of_its_own_reads_it(ansible: Ansible, tmp_path: Path) -> None:
+    """Whatever the first host, ansible.cfg and the file say: templates with ``hostvars``, dates, options left out."""
+    # ansible-core 2.22 redacts each value of an encrypted file in all output, so the port is not a short number.
+    alone = {
+        "strategy": "static",
+        "config": {"nodes": ["app@127.0.0.1"]},
+        "driver_config": {"cookie": COOKIE, "port": free_port("127.0.0.1")},
+    }
+    servers = "{{ ['server'] | map('extract', hostvars, 'ansible_host') | map('regex_replace', '^', 'app@') | list }}"
+    file = inventory(
+        tmp_path,
+        dated={**alone, "paused_until": datetime(2099, 12, 24, 18, tzinfo=timezone.utc)},
+        elsewhere=alone,
+        grouped={**alone, "config": {"nodes": servers}},
+        omitted={**alone, "policy": "{{ nothing | default(omit) }}"},
+        undefined={**alone, "on_join": "{{ nothing }}.yml"},
+        without={**alone, "on_join": "missing.yml"},
+    )
+    password = tmp_path / "password"
+    password.write_text("secret")
+    ansible.run("ansible-vault", "encrypt", "--vault-password-file", str(password), str(file)).ok()
+    hosts = tmp_path / "hosts.yml"
+    server = {"server": {"ansible_host": "127.0.0.9"}}
+    elsewhere = {"elsewhere": {"ansible_connection": "no.such.plugin"}}
+    hosts.write_text(yaml.safe_dump({"all": {"hosts": server}, "topologies": {"hosts": elsewhere}}))
+    run = ansible.playbook(
+        *(CONVERGE, "-i", str(file), "-i", str(hosts), "--vault-password-file", str(password)),
+        ANSIBLE_STRATEGY="free",
+    )
+    assert run.code == 2
+    lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", run.stdout, re.MULTILINE))
+    untold = dict.fromkeys(("dated", "grouped", "omitted", "undefined"), "no node answers")
+    assert lines == {**untold, "elsewhere": "run failed", "without": "run failed"}, run.output
+    assert "paused: nothing is changed before 2099-12-24 18:00 UTC" in run.stdout
+    assert "no answer from app@127.0.0.9" in run.stdout
+    assert COOKIE not in run.output
+
+
+def test_other_plays_of_the_playbook_count(ansible: Ansible, tmp_path: Path) -> None:
+    """What was read before, who failed before, and what ``import_playbook`` gives all topologies."""
+    with beams(2) as one, beams(2, basename="web") as other:
+        file = inventory(tmp_path, chat=topology(one), held=topology(other), web=topology(other, on_join="missing.yml"))
+        metrics = tmp_path / "metrics.prom"
+        status = {"import_playbook": "selfheal.cluster.status"}
+        report = {"include_role": {"name": "selfheal.cluster.report"}, "vars": {"report_metrics": str(metrics)}}
+        hold = {"fail": {"msg": "held"}, "when": "inventory_hostname == 'held'"}
+        between = {"hosts": "topologies", "gather_facts": False, "tasks": [report, hold]}
+        for together in ("true", "false"):
+            options = ("-i", str(file), "-e", f"converge_together={together}")
+            run = ansible.playbook([status, between, {"import_playbook": CONVERGE}], *options)
+            assert run.code == 2
+            assert 'selfheal_cluster_verdict{topology="chat",verdict="split"} 1' in metrics.read_text()
+            lines = re.findall(r"^(chat|web)  +(\w+(?: \w+)*)  ", run.stdout, re.MULTILINE)
+            assert lines == [("chat", "split"), ("web", "split"), ("chat", "whole"), ("web", "run failed")], run.output
+            assert not other[0].peers()
+            one[0].eval(f"erlang:disconnect_node('{one[1].name}')")
+        for playbook in ("selfheal.cluster.status", CONVERGE):
+            given = {"import_playbook": playbook, "vars": {"topology_driver_config": {"cookie": COOKIE, "port": 1}}}
+            assert re.search("^chat +no node answers", ansible.playbook([given], "-i", str(file)).stdout, re.MULTILINE)
+
+
+def test_hook_of_the_wrong_type_fails_each_topology(ansible: Ansible, tmp_path: Path) -> None:
+    alone = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
+    file = inventory(tmp_path, chat=alone, web=alone)
+    run = ansible.playbook(CONVERGE, "-i", str(file), "-e", '{"topology_on_join": 5}')
+    reasons = re.findall("^  (chat|web): on_join: must be the path", run.stdout, re.MULTILINE)
+    assert reasons == ["chat", "web"], run.output
+
+
+def test_whoever_kills_the_runs_takes_no_result_along(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(2) as one, beams(2, basename="web") as other, faulty_nameserver(silence) as silent:
+        hanging = {
+            "strategy": "dns",
+            "config": {"query": "x.test", "node_basename": "x", "timeout": LONG, **silent.config},
+            "driver_config": {"cookie": COOKIE},
+        }
+        file = inventory(tmp_path, chat=topology(one), hanging=hanging, web=topology(other, on_join="told.yml"))
+        (tmp_path / "told.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": "web was told"}}]))
+        page = tmp_path / "status.html"
+        with run_playbook(ansible, CONVERGE, "-i", str(file), "-e", f"report_page={page}") as running:
+            wait_until(lambda: is_whole(one) and is_whole(other), 60, "the others to be healed")
+            wait_until(
+                lambda: not one[0].names("nodes(hidden)") and not other[0].names("nodes(hidden)"), 60, "their end"
+            )
+            os.kill(running.worker, signal.SIGKILL)
+            assert running.shows("PLAY RECAP"), running.output
+            output = running.ends()
+        lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", output, re.MULTILINE))
+        assert lines == {"chat": "whole", "hanging": "run failed", "web": "whole"}, output
+        assert (
+            "hanging: SIGKILL ended the process of all runs before this one was over; running again is safe" in output
+        )
+        assert "topology 'hanging': the run failed" in output
+        assert "web was told" in output
+        assert ">hanging<" in page.read_text()
+
+
+def test_a_fleet_with_more_members_than_open_files_is_whole(ansible: Ansible, tmp_path: Path) -> None:
+    ansible.prefix = ("prlimit", "--nofile=128")
+    with simulated() as port:
+        fleet = {
+            f"chat{number}": {
+                "strategy": "static",
+                "config": {"nodes": [f"app@{address(number * 10 + member)}" for member in range(1, 11)]},
+                "driver_config": {"cookie": COOKIE, "port": port},
+            }
+            for number in range(40)
+        }
+        run = ansible.playbook(CONVERGE, "-i", str(inventory(tmp_path, **fleet))).ok()
+    assert {run.of(name, RUNNER)["verdict"] for name in fleet} == {"whole"}
+
+
+@pytest.mark.parametrize("whom", ["playbook", "worker"])
+def test_no_loop_outlives_who_started_it(ansible: Ansible, tmp_path: Path, whom: str) -> None:
+    with beams(2) as nodes:
+        file = inventory(tmp_path, chat=topology(nodes, duration=LONG))
+        with run_playbook(ansible, CONVERGE, "-i", str(file)) as running:
+            wait_until(lambda: is_whole(nodes), 60, "the loop to heal")
+            assert running.worker
+            worker = running.descendants()[0]
+            os.kill(running.process.pid if whom == "playbook" else worker, signal.SIGKILL)
+            running.ends()
+        assert is_whole(nodes)
+
+
+def test_a_loop_that_cannot_begin_says_so_at_once(ansible: Ansible, tmp_path: Path) -> None:
+    """It begins again where that can help. Those that are refused keep no other one from the process of all."""
+    cookie = tmp_path / "cookie"
+    with beams(2) as one, beams(2, basename="web") as other:
+        late = topology(other, driver_config={"cookie_file": str(cookie), "port": other[0].port})
+        file = inventory(
+            tmp_path,
+            chat=topology(one),
+            late=late,
+            misspelt=topology(one, config={"nodez": []}),
+            starting=topology(one, on_awaiting_start="start.yml"),
+            undefined=topology(one, config="{{ nothing }}"),
+        )
+        (tmp_path / "start.yml").write_text("[]")
+        with run_playbook(ansible, CONVERGE, "-i", str(file), "-e", f"topology_duration={LONG}") as running:
+            assert running.shows(f"round_failed: driver_config.cookie_file: there is no file '{cookie}'"), (
+                running.output
+            )
+            for name, problem in (
+                ("misspelt", "config.nodez"),
+                ("starting", "on_awaiting_start: is for single runs"),
+                ("undefined", "config: "),
+            ):
+                assert running.shows("ended: it failed: " + problem), running.output
+                assert re.search(f"^ *{name} .* ended: it failed: {re.escape(problem)}", running.output, re.MULTILINE)
+            wait_until(lambda: is_whole(one), 60, "the loop that is well")
+            assert not is_whole(other)
+            cookie.write_text(COOKIE)
+            cookie.chmod(0o600)
+            wait_until(lambda: is_whole(other), 60, "the late one")
+            running.process.send_signal(signal.SIGINT)
+            assert running.shows("PLAY RECAP"), running.output
+            output = running.ends()
+        lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", output, re.MULTILINE))
+        assert lines["misspelt"] == lines["starting"] == lines["undefined"] == "run failed", output
+
+
+def test_what_is_said_of_one_topology_is_not_for_the_others(ansible: Ansible, tmp_path: Path) -> None:
+    """Where it is left out by a condition, which Ansible asks of the first one, and where its task file cannot be."""
+    with beams(2) as one, beams(2, basename="web") as other:
+        file = inventory(
+            tmp_path,
+            chat=topology(one),
+            homeless=topology(one, on_join="~nobody-of-this-name/joined.yml"),
+            listed=topology(one, on_join=["joined.yml"]),
+            web=topology(other),
+        )
+        for left_out, healed in (("web", one), ("chat", other)):
+            run = ansible.playbook(
+                [{"import_playbook": CONVERGE, "when": f"inventory_hostname != '{left_out}'"}], "-i", str(file)
+            )
+            assert run.code == 2
+            assert is_whole(healed), run.output
+            assert is_whole(other) == (left_out == "chat")
+            lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", run.stdout, re.MULTILINE))
+            assert left_out not in lines
+            assert lines["homeless"] == lines["listed"] == "run failed", run.output
+
+
+@pytest.mark.double("a real cluster does not tell its watches")
+def test_a_fleet_signs_in_once(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(1) as nodes, kube_api() as api:
+        api.add_pod("chat", nodes[0].address)
+        plugin = CredentialPlugin(api, tmp_path)
+        config = {"kubeconfig": plugin.kubeconfig(), "namespace": "prod", "lookup": "pods", "node_basename": "app"}
+        each = topology(nodes, strategy="kubernetes", config=config)
+        ansible.playbook(CONVERGE, "-i", str(inventory(tmp_path, chat=each, shop=each, pay=each))).ok()
+        assert (plugin.runs, len(api.requests)) == (1, 3)
+
+
+def test_loops_share_the_watch_of_a_namespace(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(2) as nodes, kube_api() as api:
+        topologies = {}
+        for node, name in zip(nodes, ("chat", "shop"), strict=True):
+            api.add_pod(name, node.address, labels={"app": name})
+            source = params_of(api, node_basename="app", selector=f"app={name}")
+            topologies[name] = topology(nodes, **source, duration=LONG)
+        with run_playbook(ansible, CONVERGE, "-i", str(inventory(tmp_path, **topologies))) as running:
+            selectors = "labelSelector", "app in (chat,shop)"
+            wait_until(lambda: any(selectors in one.query.items() for one in requests(api)[1]), 60, "their watch")
+            assert running.shows(" started: "), running.output
+            assert api.watches <= 1
+            running.process.send_signal(signal.SIGINT)
+            running.ends()
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["Ctrl-C", "SIGTERM"])
+def test_all_loops_end_with_their_results(ansible: Ansible, tmp_path: Path, number: signal.Signals) -> None:
+    with beams(3) as nodes:
+        loop = topology(nodes, duration=LONG)
+        file = inventory(tmp_path, chat=loop, pay=loop)
+        with run_playbook(ansible, CONVERGE, "-i", str(file)) as running:
+            wait_until(lambda: is_whole(nodes), 60, "the loops to heal")
+            assert running.shows(" started: "), running.output
+            running.process.send_signal(number)
+            assert running.shows("PLAY RECAP"), running.output
+            output = running.ends()
+        assert running.process.returncode == -number
+        assert is_whole(nodes)
+        assert not list((ansible.home / "local").glob("*"))
+        for name in ("chat", "pay"):
+            assert f"  {name}: interrupted; what was done until then is in the result" in output
+
+
+def recap(output: str) -> dict[str, tuple[int, int]]:
+    """Return the changed and failed counts of each host."""
+    found = re.findall(r"^(\w+) +: ok=\d+ +changed=(\d+) +unreachable=\d+ +failed=(\d+)", output, re.MULTILINE)
+    return {host: (int(changed), int(failed)) for host, changed, failed in found}
+
+
+@pytest.mark.parametrize("options", [(), ("-v",), ("-e", "converge_together=false")], ids=["plain", "-v", "tasks"])
+def test_each_topology_has_its_own_result_and_recap_line(ansible: Ansible, tmp_path: Path, options) -> None:
+    with beams(1) as healthy, beams(2, basename="web") as split:
+        broken = topology(healthy, config={"nodez": []})
+        file = inventory(tmp_path, broken=broken, healthy=topology(healthy), split=topology(split))
+        checks = [
+            "converge_result.converged",
+            "converge_result.changed == (inventory_hostname == 'split')",
+            "converge_result is not failed",
+            "(converge_result.together[inventory_hostname] | default(converge_result)).converged",
+            "'config.nodez' in hostvars.broken.converge_result.msg",
+        ]
+        if "-e" not in options:
+            checks.append("hostvars.broken.converge_result is failed")
+        after = {"hosts": "topologies", "gather_facts": False, "tasks": [{"assert": {"that": checks}}]}
+        run = ansible.playbook([{"import_playbook": CONVERGE}, after], "-i", str(file), *options)
+    assert recap(run.stdout) == {"broken": (0, 1), "healthy": (0, 0), "split": (1, 0)}, run.output
+    assert sorted(line["host"] for line in run.results if line["action"] == "assert") == ["healthy", "split"]
+    by_runner = {line["host"] for line in run.results if line["action"] == RUNNER}
+    assert by_runner == (set() if "-e" in options else {"broken", "healthy", "split"})
+
+
+@pytest.mark.parametrize("options", [(), ("-e", "converge_together=false")], ids=["runner", "tasks"])
+def test_statistics_exist_when_every_topology_fails(ansible: Ansible, tmp_path: Path, options) -> None:
+    silent = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
+    silent["driver_config"] = {"cookie": COOKIE, "port": 1}
+    file = inventory(tmp_path, chat=silent, web={**silent, "config": {"nodez": []}})
+    run = ansible.playbook(CONVERGE, "-i", str(file), *options, ANSIBLE_SHOW_CUSTOM_STATS="true")
+    assert recap(run.stdout) == {"chat": (0, 1), "web": (0, 1)}
+    stats = json.loads(run.stdout.rpartition("RUN: ")[2])["selfheal_cluster"]
+    assert {name: one["verdict"] for name, one in stats.items()} == {"chat": "no_node_answers", "web": "run_failed"}
+
+
+def test_unreachable_controller_of_a_topology_is_reported(ansible: Ansible, tmp_path: Path) -> None:
+    file = inventory(tmp_path, chat={"strategy": "static", "config": {"nodes": []}})
+    ssh = tmp_path / "ssh"
+    ssh.write_text("#!/bin/sh\necho 'no route to host' >&2; exit 255\n")
+    ssh.chmod(0o755)
+    remote = ("-e", f"ansible_connection=ssh ansible_ssh_executable={ssh}")
+    run = ansible.playbook(CONVERGE, "-i", str(file), *remote, ANSIBLE_SHOW_CUSTOM_STATS="true")
+    assert run.code == 4, run.output
+    assert re.search("^  chat: .*no route to host", run.stdout, re.MULTILINE), run.output
+    assert '"verdict": "run_failed"' in run.stdout
+
+
+@pytest.mark.parametrize("options", [(), ("-e", "ansible_python_interpreter=/usr/bin/python3")], ids=["here", "module"])
+def test_debug_log_appears_with_vvv_and_holds_no_secret(ansible: Ansible, tmp_path: Path, options) -> None:
+    with beams(2) as nodes:
+        file = inventory(tmp_path, chat=topology(nodes))
+        run = ansible.playbook(CONVERGE, "-i", str(file), "-vvv", *options).ok()
+    assert ("Using module file" in run.output) == bool(options)
+    logged = [line for line in run.stdout.splitlines() if re.match(r"\S+Z chat: ", line)]
+    assert any(nodes[1].name in line and "island" in line for line in logged), run.output
+    assert COOKIE not in run.output

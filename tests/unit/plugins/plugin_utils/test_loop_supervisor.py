@@ -1,0 +1,98 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Loops that fail while others go on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Retries
+from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_supervisor
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import result_of
+
+
+def result_of_loop(command, request, is_interrupted):
+    return loop_supervisor.supervise_loop(lambda again: result_of(command, again), request, is_interrupted)
+
+
+class _Clock:
+    """In the place of the module ``time``. ``late``: the seconds by which each sleep is too long."""
+
+    now = late = 0.0
+
+    def monotonic(self) -> float:
+        return self.now
+
+    def sleep(self, seconds: float) -> None:
+        self.now += seconds + self.late
+
+
+@pytest.fixture(autouse=True)
+def clock(monkeypatch: pytest.MonkeyPatch) -> _Clock:
+    virtual = _Clock()
+    monkeypatch.setattr(loop_supervisor, "time", virtual)
+    monkeypatch.setattr(Retries, "pause", lambda *_arguments: 1.0)
+    return virtual
+
+
+def _request(events: Path, **options: Any) -> Request:
+    given = {"topology": "chat", "strategy": "static", "config": {"nodes": []}, "events_file": str(events), **options}
+    return request_of(given, COMMAND.spec, check_mode=False)
+
+
+def _failing(results: Iterator[dict[str, Any]], seen: list[Any]) -> Command:
+    def run(request: Request) -> Returned:
+        seen.append(request.params)
+        result = dict(next(results))
+        if "msg" in result:
+            raise FailedWithResult(result.pop("msg"), result, [])
+        return Returned(result)
+
+    return Command(COMMAND.spec, run)
+
+
+def test_it_begins_again_and_keeps_what_was_done(tmp_path: Path) -> None:
+    seen: list[Any] = []
+    joined, left = {"event": "joined", "node": "a"}, {"event": "left", "node": "b"}
+    results = iter(
+        [
+            {"verdict": "split", "changed": True, "events": [joined], "connected": ["a"], "msg": "no kubeconfig"},
+            {"verdict": "whole", "changed": False, "events": [left], "connected": []},
+        ]
+    )
+    result = result_of_loop(
+        _failing(results, seen), _request(tmp_path / "events", duration=60, memory_settle=True), lambda: False
+    )
+    assert (result["verdict"], result["changed"]) == ("whole", True)
+    assert (result["events"], result["connected"]) == ([joined, left], ["a"])
+    assert [params["memory_settle"] for params in seen] == [True, False]
+    assert seen[1]["duration"] < seen[0]["duration"] <= 60
+    assert "no kubeconfig; it is tried again" in (tmp_path / "events").read_text()
+
+
+@pytest.mark.parametrize("late", [0, 3], ids=["no time for another try", "the last try is late"])
+def test_it_is_told_once_until_its_time_is_over(tmp_path: Path, clock: _Clock, late: float) -> None:
+    clock.late = late
+    seen: list[Any] = []
+    failures = ({"msg": "no cookie"} for _try in iter(int, 1))
+    result = result_of_loop(_failing(failures, seen), _request(tmp_path / "events", duration=10), lambda: False)
+    assert result["msg"].endswith("no cookie")
+    assert 9 <= clock.now < 11
+    assert min(params["duration"] for params in seen) > 0
+    first, last = (tmp_path / "events").read_text().splitlines()
+    assert "it is tried again" in first
+    assert "it failed: no cookie" in last
+
+
+def test_a_file_of_events_that_is_gone_takes_no_result_along(tmp_path: Path) -> None:
+    request = _request(tmp_path / "gone" / "events", duration=0.2)
+    assert result_of_loop(_failing(iter([{"msg": "no cookie"}] * 99), []), request, lambda: False)["failed"]

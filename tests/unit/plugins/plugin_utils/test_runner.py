@@ -1,0 +1,126 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Many runs in one process, without any cluster: how they are ended, and whose result is whose."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+import threading
+from contextlib import nullcontext
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import signals as interruption
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import runner
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.role_options import HOOKS, RoleOptions
+
+from tests.harness.paths import ROOT
+from tests.harness.waiting import wait_until
+
+
+def test_a_run_that_has_not_begun_does_not_begin_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
+    def run(_request: Request) -> Returned:
+        os.kill(os.getpid(), signal.SIGTERM)
+        wait_until(lambda: interruption._threads.is_over, 20, "the main thread to handle the signal")
+        return Returned({"verdict": "whole"})
+
+    monkeypatch.setattr(runner, "_MAX_THREADS", 1)
+    requests = {name: Request({"topology": name}, False, set()) for name in ("first", "second")}
+    results: dict[str, Any] = {}
+    runner.run_in_threads(Command({}, run), requests, results.__setitem__)
+    assert results["first"] == {"verdict": "whole"}
+    assert results["second"] == {"failed": True, "msg": "topology 'second': interrupted before it began"}
+
+
+def test_a_signal_that_comes_twice_at_once_is_one() -> None:
+    """As where systemd sends it to each process: a second one would end what has begun."""
+    begun, seen = threading.Event(), []
+
+    async def work() -> None:
+        for _signal in range(2):
+            try:
+                begun.set()
+                await asyncio.sleep(1)
+            except asyncio.CancelledError:
+                seen.append("asked to end")
+
+    async def main() -> None:
+        task = asyncio.ensure_future(work())
+        with interruption.interruptible(task):
+            await task
+
+    def run(request: Request) -> Returned:
+        if request.params["topology"] == "chat":
+            asyncio.run(main())
+            return Returned({"verdict": "whole"})
+        begun.wait(20)
+        for number in (signal.SIGINT, signal.SIGTERM):
+            os.kill(os.getpid(), number)
+            wait_until(lambda: bool(seen), 20, "the run to be told")
+        return Returned({})
+
+    requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "killer")}
+    runner.run_in_threads(Command({}, run), requests, lambda _name, _result: None)
+    assert seen == ["asked to end"]
+
+
+def _threads_at_most(number: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """As where a system limits them, or the memory that they take."""
+    start, started = threading.Thread.start, iter(range(number))
+
+    def start_or_not(thread: threading.Thread) -> None:
+        if next(started, None) is None:
+            raise RuntimeError("can't start new thread")
+        start(thread)
+
+    monkeypatch.setattr(threading.Thread, "start", start_or_not)
+
+
+def test_run_without_a_thread_waits_for_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
+    _threads_at_most(1, monkeypatch)
+    results: dict[str, Any] = {}
+    requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "shop", "web")}
+    runner.run_in_threads(Command({}, lambda _request: Returned({"verdict": "whole"})), requests, results.__setitem__)
+    assert results == dict.fromkeys(requests, {"verdict": "whole"})
+
+
+def test_a_loop_that_lacks_a_thread_is_told_at_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    events = tmp_path / "events"
+
+    def run(_request: Request) -> Returned:
+        wait_until(events.exists, 20, "the other loop to be told")
+        return Returned({"verdict": "whole"})
+
+    monkeypatch.setattr(runner, "_shared_watches", lambda _is_needed: nullcontext())
+    _threads_at_most(1, monkeypatch)
+    results: dict[str, Any] = {}
+    given = {"duration": 60, "events_file": str(events), "strategy": "static"}
+    requests = {name: Request({"topology": name, **given}, False, set()) for name in ("chat", "web")}
+    runner.run_in_threads(Command({}, run), requests, results.__setitem__, restart_loops=True)
+    assert results["chat"] == {"verdict": "whole"}
+    assert results["web"]["msg"].startswith("topology 'web': can't start new thread for its loop: allow more")
+
+
+def test_the_role_calls_the_same_task_files() -> None:
+    variables = yaml.safe_load((ROOT / "roles" / "converge" / "vars" / "main.yml").read_text())
+    assert variables["__converge_file_of"] == HOOKS
+
+
+@pytest.mark.parametrize(
+    ("result", "variables", "expected"),
+    [
+        ({"events": [{"event": "joined"}], "refused": [{"reason": "no_scope"}]}, {"topology_on_join": "a.yml"}, True),
+        ({"events": [{"event": "joined"}]}, {"topology_on_join": "", "topology_on_leave": "a.yml"}, False),
+        ({"refused": [{"reason": "awaiting_start"}]}, {"topology_on_awaiting_start": "a.yml"}, True),
+        ({"failed": True, "msg": "no"}, {"topology_on_join": "a.yml"}, False),
+    ],
+)
+def test_role_is_needed_only_for_an_event_with_a_hook(result, variables, expected) -> None:
+    assert RoleOptions(variables, variables.get).has_hook_for(result) is expected
