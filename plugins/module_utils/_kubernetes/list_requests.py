@@ -137,19 +137,18 @@ def list_all(
     :raises ApiError: any page failed.
     :raises OptionError: the API server refuses a selector.
     """
-    with in_words(connection, listing.what(), listing.timeout), list_connection(connection) as over:
-        return _list_all(connection, config, listing, take, over, pages)
+    with translated_errors(connection, listing.what(), listing.timeout), list_connection(connection) as over:
+        return _read_pages(connection, config, listing, take, partial(_get, connection, listing, over), pages)
 
 
-def _list_all(
+def _read_pages(
     connection: ApiConnection,
     config: Mapping[str, Any],
     listing: ListRequest,
     take: Callable[[list[Any]], T],
-    over: ListConnection,
+    get: Callable[[str, int], ApiAnswer],
     pages: Optional[int],
 ) -> list[T]:
-    get = partial(_get, connection, listing, over)
     budget = MAX_BYTES
     for _restart in range(MAX_RESTARTS + 1):
         taken: list[T] = []
@@ -215,21 +214,21 @@ def _get_once(
 
     deadline = time.monotonic() + listing.timeout
 
-    def ask(silence: float = listing.timeout) -> ApiAnswer:
+    def request(silence: float = listing.timeout) -> ApiAnswer:
         with send(over.used_by(connection), path, urllib3.Timeout(total=listing.timeout, read=silence)) as response:
             return read_answer(listing, response, budget, deadline)
 
-    def ask_again_if_dropped() -> ApiAnswer:
+    def retry_if_dropped() -> ApiAnswer:
         """A server may close a connection at rest (RFC 9112 section 9.5); a failover does so silently."""
         over.has_rested = False
         try:
-            return ask(listing.timeout * _SILENCE)
+            return request(listing.timeout * _SILENCE)
         except urllib3.exceptions.HTTPError:
             if time.monotonic() >= deadline:
                 raise
-        return ask()
+        return request()
 
-    return within(listing.timeout, ask_again_if_dropped if over.has_rested else ask, over.abortable.abort)
+    return within(listing.timeout, retry_if_dropped if over.has_rested else request, over.abortable.abort)
 
 
 def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
@@ -268,7 +267,7 @@ def read_answer(listing: ListRequest, response: Any, budget: int, deadline: floa
 
 
 @contextlib.contextmanager
-def in_words(connection: ApiConnection, what: str, timeout: float) -> Iterator[None]:
+def translated_errors(connection: ApiConnection, what: str, timeout: float) -> Iterator[None]:
     """Translate every error of urllib3 into ours.
 
     :param what: what is requested here, for messages.

@@ -26,11 +26,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_
     MAX_BYTES,
     ApiError,
     ListRequest,
-    in_words,
     read_answer,
     read_page,
     refusal,
     send,
+    translated_errors,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import version_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
@@ -94,7 +94,7 @@ class WatchAttempt:
         """
         # A new connection each time, since tokens and certificates are replaced while a watch lasts.
         connection = connect(self._config)
-        with in_words(connection, self._listing.what("watch"), self._listing.timeout):
+        with translated_errors(connection, self._listing.what("watch"), self._listing.timeout):
             pool = connection.pool.connection_from_url(connection.host)
         try:
             self._abortable.guard(pool)
@@ -116,8 +116,8 @@ class WatchAttempt:
         self._abortable.allow(listing.timeout)
         deadline = time.monotonic() + listing.timeout
         timeout = urllib3.Timeout(total=listing.timeout)
-        in_our_words = in_words(connection, listing.what(), listing.timeout)
-        with in_our_words, send(connection, listing.path(), timeout) as response:
+        translated = translated_errors(connection, listing.what(), listing.timeout)
+        with translated, send(connection, listing.path(), timeout) as response:
             answer = read_answer(listing, response, MAX_BYTES, deadline)
         if answer.status != 200:
             raise refusal(connection, self._config, listing, answer)
@@ -130,7 +130,7 @@ class WatchAttempt:
         seconds = random.SystemRandom().randint(*SECONDS)
         whole = seconds + listing.timeout
         self._abortable.allow(listing.timeout)
-        with in_words(connection, listing.what("watch"), listing.timeout):
+        with translated_errors(connection, listing.what("watch"), listing.timeout):
             path = listing.watch_path(self.version, seconds)
             response = send(connection, path, urllib3.Timeout(connect=listing.timeout, read=whole))
         with response:
@@ -144,7 +144,7 @@ class WatchAttempt:
     def _refusal(self, connection: ApiConnection, response: Any) -> Exception:
         listing = self._listing
         deadline = time.monotonic() + listing.timeout
-        with in_words(connection, listing.what("watch"), listing.timeout):
+        with translated_errors(connection, listing.what("watch"), listing.timeout):
             answer = read_answer(listing, response, MAX_BYTES, deadline)
         return refusal(connection, self._config, listing, answer, "watch")
 

@@ -62,8 +62,9 @@ def discovery_of(config: Mapping[str, Any], result: QueryResult) -> Discovery:
 def nodes_of(
     basename: Optional[str], addresses: Iterable[str], prefixes: Prefixes = tuple
 ) -> tuple[list[Node], list[str]]:
-    """
-    :param prefixes: asks for this network's own prefixes for NAT64. It is called only where they matter.
+    """Turn addresses into nodes.
+
+    :param prefixes: queries this network's own prefixes for NAT64. It is called only where they matter.
     :returns: one node for each host, by its IPv4 address where it has one in another form too, IPv4 first, in numerical
         order; and why an address gave none.
     """

@@ -58,7 +58,8 @@ def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query
 def nodes_of(
     basename: Optional[str], answer: RecordsAnswer, several_ports: bool = False
 ) -> tuple[list[Node], list[str]]:
-    """
+    """Turn SRV records into nodes.
+
     :param several_ports: a node has a record for each of its ports. Otherwise each port is an instance of its own.
     :returns: one node for each target, by name, with the attributes of its most wanted record; and why a record gave
         none, or stands for several instances.
@@ -91,7 +92,7 @@ def nodes_of(
 
 
 def _spelling(records: Sequence[Srv]) -> str:
-    """RFC 4343: it is one name, however it is written. Hosts are rather called in lower case."""
+    """Choose one spelling of a target, preferring lower case. Case does not distinguish names (RFC 4343)."""
     if len(records) == 1:
         return records[0].target[:-1]
     return min((record.target for record in records), key=str.swapcase)[:-1]
@@ -108,7 +109,7 @@ def _node(name: str, host: str, records: Sequence[Srv], addresses: Sequence[str]
 
 
 def _shared(host: str, records: Sequence[Srv], addresses: Sequence[str], several_ports: bool) -> list[str]:
-    """Why one name stands for several instances. An IPv4 and an IPv6 address are one instance's."""
+    """Report a target that stands for several instances. One IPv4 and one IPv6 address count as one instance."""
     six = sum(":" in address for address in addresses)
     counts = {
         "ports": 0 if several_ports else len({record.port for record in records}),

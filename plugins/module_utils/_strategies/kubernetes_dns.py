@@ -35,7 +35,8 @@ OPTIONS = StrategyOptions(
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """
+    """Query the addresses of the Service, which must be headless.
+
     :raises OptionError: ``service`` is not a name or cannot be completed here, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """

@@ -34,7 +34,8 @@ _ADDRESS = "127.0.0.1"
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """
+    """List the nodes in the local epmd.
+
     :raises OptionError: ``node_host`` cannot be the host part of a node name.
     :raises DiscoveryError: epmd isn't there, or what answers is not epmd.
     """
@@ -50,9 +51,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 
 def nodes_of(host: str, address: str, registered: Iterable[tuple[str, int]]) -> tuple[list[Node], list[str]]:
-    """
-    :param host: what stands behind the ``@`` of each name.
-    :param address: where the epmd was asked, and so where its nodes are reached.
+    """Turn the entries of one epmd into nodes.
+
+    :param host: the part after the ``@`` of each name.
+    :param address: the address of the epmd, and so of its nodes.
     :param registered: each name without its host, and the distribution port.
     :returns: the nodes by name; and why a name gave none, or stands for several.
     """

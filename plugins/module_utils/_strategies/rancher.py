@@ -56,7 +56,8 @@ _HINTS = {
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """
+    """Query the metadata service.
+
     :param attempt: has no effect: there is one metadata service.
     :raises OptionError: ``host`` is not a URL of a metadata service.
     :raises DiscoveryError: it gives no answer, or not that of a metadata service.
@@ -155,9 +156,10 @@ _ATTRIBUTES = ("name", "uuid", "host_uuid", "state", "health_state")
 
 
 def parse(basename: Optional[str], service: Any) -> Discovery:
-    """
+    """Turn the containers of a service into a discovery.
+
     :param service: the decoded answer to ``self/service``.
-    :raises DiscoveryError: it is no service with containers of which one at least is not stopped.
+    :raises DiscoveryError: it is not a service, or all of its containers are stopped.
     """
     nodes: list[Node] = []
     problems: list[str] = []

@@ -278,12 +278,13 @@ def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
     :raises NameserverError: the response proves nothing about the records.
     """
     import dns.rcode
+    import dns.rdatatype
 
     rcode = dns.rcode.to_text(response.rcode())
     if rcode != "NOERROR":
         kind = NoSuchName if rcode == "NXDOMAIN" else NameserverError
         raise kind(f"{rcode}: {_RCODE_ADVICE.get(rcode, 'it does not answer such a query')}")
-    name, rdtype = response.question[0].name, response.question[0].rdtype.name
+    name, rdtype = response.question[0].name, dns.rdatatype.to_text(response.question[0].rdtype)
     ttls: list[int] = []
     while not (rrsets := _select(response.answer, rdtype, name)):
         aliases = _select(response.answer, "CNAME", name)
@@ -294,7 +295,7 @@ def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
         ttls.append(aliases[0].ttl)
         name = aliases[0][0].target
     if rrsets:
-        records = tuple(dict.fromkeys(_plain(rdata) for rrset in rrsets for rdata in rrset))
+        records = tuple(dict.fromkeys(_plain(rdtype, rdata) for rrset in rrsets for rdata in rrset))
         ttl = min(rrset.ttl for rrset in rrsets)
         return RecordsAnswer(records, _additional_addresses(response), min([ttl, *ttls]), ttl)
     if ttls:
@@ -315,9 +316,9 @@ def _select(section: Sequence[RRset], rdtype: str, owner: Optional[Name] = None)
     return [rrset for rrset in section if (rrset.rdclass, rrset.rdtype) == wanted and owner in (None, rrset.name)]
 
 
-def _plain(rdata: Any) -> Union[str, Srv]:
+def _plain(rdtype: str, rdata: Any) -> Union[str, Srv]:
     """Return the data of an SRV record as an :class:`Srv`, and an address or a name as text."""
-    if rdata.rdtype.name == "SRV":
+    if rdtype == "SRV":
         return Srv(rdata.priority, rdata.weight, rdata.port, rdata.target.to_text())
     return str(rdata.to_text())
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parse half of ``gossip``: one datagram -> the name of the node that sent it, or the reason why there is none.
+"""Parses one gossip datagram into the name of its sender, or the reason why it has none.
 
 A heartbeat of libcluster is ``heartbeat::`` and the external term format of ``#{node => Name}``. With a secret it is 16
 random bytes and then the same, padded (PKCS #7) and encrypted with AES-256-CBC under the SHA-256 of the secret. It is

@@ -47,8 +47,8 @@ class Service(NamedTuple):
     families: Sequence[str]
 
 
-class Asked(NamedTuple):
-    """Where and how to ask."""
+class ApiReader(NamedTuple):
+    """Lists Services and pods with the connection and the options of a topology."""
 
     connection: ApiConnection
     config: Mapping[str, Any]
@@ -84,10 +84,10 @@ class Asked(NamedTuple):
 
 
 def still_running(
-    asked: Asked, naming: Naming, services: Sequence[tuple[str, str]], listed: Discovery
+    reader: ApiReader, naming: Naming, services: Sequence[tuple[str, str]], listed: Discovery
 ) -> frozenset[str]:
-    """The second witness: the controller removes pods from the slices for reasons of its own, such as that their Node
-    object is gone, while they still run.
+    """Cross-check a discovery against the pods: the controller also removes running pods from the slices, for example
+    when their Node object is gone.
 
     :param services: namespace and name of those whose slices or Endpoints were listed.
     :returns: the names of pods that the own selector of such a Service still matches, that are not terminating, and
@@ -99,11 +99,11 @@ def still_running(
     for namespace in sorted({namespace for namespace, _name in services}):
         owners = [name for where, name in services if where == namespace]
         try:
-            for service in asked.services(namespace, owners[0] if len(owners) == 1 else None):
+            for service in reader.services(namespace, owners[0] if len(owners) == 1 else None):
                 if service.name in owners and service.selector:
                     labels = ",".join(f"{key}={value}" for key, value in service.selector.items())
                     its = naming.of(service.labels)
-                    names.update(asked.pods(namespace, labels, partial(_running_names, its, service)))
+                    names.update(reader.pods(namespace, labels, partial(_running_names, its, service)))
         except ApiError as error:
             if error.status != _FORBIDDEN:
                 raise
@@ -145,12 +145,12 @@ def _family(address: str) -> str:
     return _FAMILIES[":" in address]
 
 
-def hint(asked: Asked, namespace: str, selector: str) -> str:
+def hint(reader: ApiReader, namespace: str, selector: str) -> str:
     """Which Services have pods with the labels that a selector asks for, as the end of a sentence; empty where there
     are none, or where the account may not ask. Of each list the first page has to do."""
     try:
-        labels = asked.pods(namespace, selector, lambda pods: [pod["metadata"].get("labels") or {} for pod in pods], 1)
-        services = asked.services(namespace, pages=1)
+        labels = reader.pods(namespace, selector, lambda pods: [pod["metadata"].get("labels") or {} for pod in pods], 1)
+        services = reader.services(namespace, pages=1)
     except (ClusterError, *MALFORMED):
         return ""
     names = sorted(

@@ -38,7 +38,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kuber
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming, parse
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.services import (
-    Asked,
+    ApiReader,
     hint,
     still_running,
 )
@@ -52,7 +52,7 @@ def _check_label_key(option: str, value: str) -> None:
         raise OptionError(option, f"{value!r} is not the key of a label")
 
 
-def _together(config: dict[str, Any]) -> dict[str, Any]:
+def _check_combination(config: dict[str, Any]) -> dict[str, Any]:
     if config["namespace"] and config["namespaces"]:
         raise OptionError("config.namespaces", "give namespace or namespaces, not both")
     if config["node_basename"] and config["node_basename_label"]:
@@ -101,7 +101,7 @@ OPTIONS = StrategyOptions(
         "node_basename",
         "node_basename_label",
     ),
-    together=_together,
+    together=_check_combination,
     watchable=True,
     has_witness=_has_witness,
     asks_kubernetes=True,
@@ -122,14 +122,14 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises OptionError: an option is wrong: the kubeconfig, its context, a selector, a name, a certificate file.
     :raises MissingLibraryError: the kubernetes client is not installed.
     """
-    _check(config)
-    asked = Asked(connect(config), config)
+    _check_names(config)
+    reader = ApiReader(connect(config), config)
     batches: list[PageContent] = []
     failures: list[str] = []
-    namespaces = asked.connection.namespaces(config)
+    namespaces = reader.connection.namespaces(config)
     for position, namespace in enumerate(namespaces):
         try:
-            batches += _read(asked, namespace)
+            batches += _read_namespace(reader, namespace)
         except DiscoveryError as error:
             failures.append(str(error))
             if isinstance(error, ApiError) and error.concerns_all:
@@ -142,18 +142,18 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     if reasons:
         return Discovery.partial(nodes, reasons)
     found = Discovery.complete(nodes)
-    return _witnessed(asked, found, batches) if attempt and config["lookup"] != "pods" else found
+    return _cross_checked(reader, found, batches) if attempt and config["lookup"] != "pods" else found
 
 
-def _witnessed(asked: Asked, found: Discovery, batches: Sequence[PageContent]) -> Discovery:
+def _cross_checked(reader: ApiReader, found: Discovery, batches: Sequence[PageContent]) -> Discovery:
     try:
-        running = still_running(asked, _naming(asked.config), list(services_of(batches)), found)
+        running = still_running(reader, _naming(reader.config), list(services_of(batches)), found)
     except DiscoveryError as error:
         return Discovery.partial(found.nodes, [f"the pods of the Services were to be asked before a prune: {error}"])
     return replace(found, still_running=running)
 
 
-def _check(config: Mapping[str, Any]) -> None:
+def _check_names(config: Mapping[str, Any]) -> None:
     for option in ("namespace", "service_name"):
         if config[option] and not is_label(config[option]):
             raise OptionError(f"config.{option}", f"{config[option]!r} is not a name of Kubernetes")
@@ -171,22 +171,22 @@ def _naming(config: Mapping[str, Any]) -> Naming:
     return Naming(basename, config["mode"], config["cluster_domain"], service, selects, label)
 
 
-def _read(asked: Asked, namespace: str) -> list[PageContent]:
+def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
     """
     :raises DiscoveryError: it cannot be read, or there is nothing that is selected.
     """
-    connection, config = asked
+    connection, config = reader
     lookup, naming = config["lookup"], _naming(config)
     listing = _listing(config, namespace)
     batches = list_all(connection, config, listing, lambda items: parse(lookup, items, naming))
     if lookup != "pods" and not any(batch.objects for batch in batches):
-        raise DiscoveryError(_nothing_there(asked, namespace, listing.resource.plural))
+        raise DiscoveryError(_empty_namespace_reason(reader, namespace, listing.resource.plural))
     return batches
 
 
-def _nothing_there(asked: Asked, namespace: str, plural: str) -> str:
+def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> str:
     """A Service that is scaled to nothing still has an object, an empty one."""
-    service, selector = asked.config["service_name"], asked.config["selector"]
+    service, selector = reader.config["service_name"], reader.config["selector"]
     if service:
         return (
             f"namespace {namespace!r} has no {plural} of a Service {service!r} (config.service_name): the Service is "
@@ -196,32 +196,30 @@ def _nothing_there(asked: Asked, namespace: str, plural: str) -> str:
         return (
             f"namespace {namespace!r} has no {plural} with the labels of config.selector {selector!r}: they have the "
             "labels of their Service, not those of its pods; label the Service, name it in config.service_name, or "
-            f"take config.lookup 'pods'{hint(asked, namespace, selector)}"
+            f"take config.lookup 'pods'{hint(reader, namespace, selector)}"
         )
-    which = f" that config.field_selector {asked.config['field_selector']!r} selects"
-    return (
-        f"namespace {namespace!r} has no {plural}{which if asked.config['field_selector'] else ''}: is its name right, "
-        "and is there a Service?"
-    )
+    fields = reader.config["field_selector"]
+    which = f" that config.field_selector {fields!r} selects" if fields else ""
+    return f"namespace {namespace!r} has no {plural}{which}: is its name right, and is there a Service?"
 
 
 def _listing(config: Mapping[str, Any], namespace: str) -> ListRequest:
     lookup, service = config["lookup"], config["service_name"]
     label_selector, field_selector = config["selector"], config["field_selector"]
     if service and lookup == "endpoint_slices":
-        label_selector = _both(f"kubernetes.io/service-name={service}", label_selector)
+        label_selector = _join_selectors(f"kubernetes.io/service-name={service}", label_selector)
     if service and lookup == "endpoints":
-        field_selector = _both(f"metadata.name={service}", field_selector)
+        field_selector = _join_selectors(f"metadata.name={service}", field_selector)
     return ListRequest(lookup, namespace, label_selector, field_selector, config["page_size"], config["timeout"])
 
 
-def _both(first: str, second: Optional[str]) -> str:
+def _join_selectors(first: str, second: Optional[str]) -> str:
     return f"{first},{second}" if second else first
 
 
 async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_message: Callable[[str], None]) -> None:
     """Watch what :func:`discover` lists, in each namespace, until cancelled. See :func:`registry.watch`."""
-    _check(config)
+    _check_names(config)
     troubles = Troubles(on_message)
     connection = await _connect_with_retries(config, troubles)
     listings = [replace(_listing(config, namespace), page_size=1) for namespace in connection.namespaces(config)]
