@@ -78,10 +78,10 @@ releases: ## The tests of each server with other releases, from conda-forge and,
 	@scripts/setup test
 	@scripts/releases $(SUITES)
 
-bench: ## What it costs beside what else there is; makes the table and the plot of the docs, in an hour of a quiet machine
+bench: ## What it costs beside what else there is; makes the table of the docs, in an hour of a quiet machine
 	@scripts/setup test
 	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks; missed=$$?; \
-	.venv/nox/bin/nox -s benchmarks-page && exit $$missed
+	PYTHONPATH=. .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks.page && exit $$missed
 
 fuzz: ## Every decoder at length, FUZZ_EXAMPLES inputs each (10000)
 	@scripts/setup test

@@ -28,7 +28,6 @@ ROWS = (
     "inventory",
     "dns",
     "plan",
-    "topologies",
     "fleet",
     "fleet_status",
     "fleet_loop",

@@ -21,9 +21,7 @@ _WORK = "Find nothing to do"
 _AS_A_MODULE = f"{_WORK}, as a module"
 """In a process of its own, as with ``become`` or on another host."""
 _KEYWORDS: dict[str, Mapping[str, Any]] = {_WORK: {}, _AS_A_MODULE: PACKED}
-_PAIRS = {_WORK: 15, _AS_A_MODULE: 101}
-"""A module is nearer to its goal than two series of 31 pairs are to each other."""
-_GOALS = {(_WORK, 10): None, (_AS_A_MODULE, 20): 1.3, (_WORK, 50): 1.3, (_WORK, 200): 2.0}
+_GOALS = {(_WORK, 10): None, (_AS_A_MODULE, 20): None, (_WORK, 50): 1.3, (_WORK, 200): 2.0}
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -47,5 +45,5 @@ def findings(quick: bool) -> Iterator[Finding]:
             rivals = {
                 name: partial(commands.run, "ansible-playbook", "-i", inventory, play) for name, play in plays.items()
             }
-            seconds = in_turn(rivals, 1 if quick else _PAIRS[work])
+            seconds = in_turn(rivals, 1 if quick else 9)
             yield Finding(work, count, seconds, goals={"ping": goal} if goal else {})

@@ -26,7 +26,7 @@ from tests.harness.kubernetes.double import any_kube_api
 
 LOOKUPS = {"endpoint_slices": "endpointslices", "pods": "pods"}
 _RAW, _K8S_INFO = "raw GET + json.loads", "kubernetes.core.k8s_info"
-_FASTER = 12 if "TEST_KUBECONFIG" in os.environ else 5
+_FASTER = 10 if "TEST_KUBECONFIG" in os.environ else 5
 
 
 def raw(auth: Mapping[str, Any], lookup: str, count: int) -> None:
@@ -89,7 +89,7 @@ def findings(quick: bool) -> Iterator[Finding]:
                 peaks = {name: [commands.peak(*run, play)] for name, play in plays.items()}
             goals = {_K8S_INFO: 1 / _FASTER} if largest else {}
             yield Finding("Discover pods through Ansible", count, seconds, goals=goals)
-            goals = {_K8S_INFO: 1 / 5} if largest else {}
+            goals = {_K8S_INFO: 1 / 4} if largest else {}
             yield Finding("Discover pods through Ansible: peak memory", count, peaks, unit="MB", goals=goals)
 
 

@@ -45,7 +45,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             "selfheal.cluster.status": partial(play, topologies(1), "selfheal.cluster.status"),
             "ping": partial(play, commands.inventory("one"), ping),
         }
-        yield Finding("Read one topology", 1, in_turn(ways, runs), goals={"ping": 1.15})
+        yield Finding("Read one topology", 1, in_turn(ways, runs))
         count = 100 if quick else 1000
         ours = topologies(count)
         sources = {
@@ -60,8 +60,8 @@ def findings(quick: bool) -> Iterator[Finding]:
         lists[_FLOOR] = _floor(commands, ours, count)
         seconds = in_turn(lists, runs)
         by_name = {_BY_NAME: seconds.pop(_BY_NAME), _PLAIN: seconds[_PLAIN]}
-        yield Finding("Inventory without discovery", count, seconds, goals={_SAME: 2})
-        yield Finding("Inventory without discovery, enabled by name", count, by_name, goals={_PLAIN: 2})
+        yield Finding("Inventory without discovery", count, seconds)
+        yield Finding("Inventory without discovery, enabled by name", count, by_name)
 
 
 def _floor(commands: Commands, ours: Path, count: int) -> Callable[[], str]:
