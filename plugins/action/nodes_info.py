@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.modules.nodes_info import COMMAND
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.module_action import ModuleAction
+from ..modules.nodes_info import COMMAND
+from ..plugin_utils._execution.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):

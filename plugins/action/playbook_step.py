@@ -10,26 +10,18 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Verdict
-from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import hide_task_source
-from ansible_collections.selfheal.cluster.plugins.modules import membership, membership_info
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.fleet import Fleet
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.role_options import RoleOptions
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_options import step_for
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import OWN, warn_of_typos
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import (
-    custom_stats,
-    failure_of,
-    reading_of,
-    readings_of,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.terminal import (
-    show_check,
-    show_diffs,
-    show_table,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.writing import FILES_SPEC
+
+from ..module_utils._model.reasons import Verdict
+from ..module_utils._private_api import hide_task_source
+from ..modules import membership, membership_info
+from ..plugin_utils._execution.fleet import Fleet
+from ..plugin_utils._execution.role_options import RoleOptions
+from ..plugin_utils._execution.task_file_options import step_for
+from ..plugin_utils._inventory.variables import OWN, warn_of_typos
+from ..plugin_utils._report.host_outcomes import custom_stats, failure_of, reading_of, readings_of
+from ..plugin_utils._report.reading import reading
+from ..plugin_utils._report.terminal import show_check, show_diffs, show_table
+from ..plugin_utils._report.writing import FILES_SPEC
 
 _COMMANDS = {"converge": membership.COMMAND, "read": membership_info.COMMAND}
 _SPEC = {

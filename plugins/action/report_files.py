@@ -11,10 +11,11 @@ from functools import partial
 from typing import Any
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import OWN, warn_of_typos
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, reading
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import status_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.writing import FILES_SPEC, write_files
+
+from ..plugin_utils._inventory.variables import OWN, warn_of_typos
+from ..plugin_utils._report.reading import TopologyReading, reading
+from ..plugin_utils._report.words import status_of
+from ..plugin_utils._report.writing import FILES_SPEC, write_files
 
 _SPEC = {
     "results": {"type": "dict", "required": True},

@@ -28,7 +28,8 @@ from typing import Any
 
 from ansible.plugins.callback.default import CallbackModule as Default
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import print_only_warnings
+
+from ..module_utils._private_api import print_only_warnings
 
 _PRINTED_WITH_V = ("display_skipped_hosts",)
 _SHOWN = "shown"

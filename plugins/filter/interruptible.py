@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TypeVar
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import install_handler
+from ..plugin_utils._execution.interruption import install_handler
 
 T = TypeVar("T")
 

@@ -11,21 +11,17 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import (
-    POLICY_SPEC,
-    check_protect,
-    policy_of,
-    policy_warnings,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, checked
+
+from ..module_utils._config.policy_options import POLICY_SPEC, check_protect, policy_of, policy_warnings
+from ..module_utils._model.errors import ClusterError
+from ..module_utils._model.nodes import FAILED, Discovery
+from ..module_utils._model.observation import Observation, Unreachable, View
+from ..module_utils._model.plan import KEEP, Plan
+from ..module_utils._model.policy import Policy
+from ..module_utils._planner.plan import plan
+from ..module_utils._results.discovery_data import discovery_of
+from ..module_utils._rules.declared import DeclaredFacts, rules_of
+from ..plugin_utils._inventory.source_options import PluginError, checked
 
 _FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(DeclaredFacts)}
 

@@ -10,8 +10,9 @@ from typing import Any
 
 from ansible import context
 from ansible.errors import AnsibleFilterError
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import failure_of, readings_of
 from jinja2 import pass_context
+
+from ..plugin_utils._report.host_outcomes import failure_of, readings_of
 
 _YAML = (".yml", ".yaml")
 _HINT = (

@@ -34,3 +34,4 @@ RETURN:
     description: Host patterns.
     type: list
     elements: str
+    sample: [topologies]

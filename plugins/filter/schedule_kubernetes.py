@@ -9,14 +9,9 @@ import os
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, plain
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import (
-    check_roles,
-    checksum_of,
-    cron_of,
-    roles_of,
-    topologies_of,
-)
+
+from ..plugin_utils._inventory.source_options import PluginError, plain
+from ..plugin_utils._schedule.kubernetes_objects import check_roles, checksum_of, cron_of, roles_of, topologies_of
 
 
 def schedule_kubernetes(

@@ -8,8 +8,9 @@ from __future__ import annotations
 from typing import Any
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+
+from ..module_utils._config.values import duration_of
+from ..module_utils._model.errors import OptionError
 
 
 def seconds(given: Any, name: str = "duration", strict: bool = True) -> int | float | str:

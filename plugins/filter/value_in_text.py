@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import content_of
+from ..plugin_utils._inventory.raw_text import content_of
 
 
 def value_in_text(text: str, topology: str, option: str, key: str) -> Any:

@@ -130,9 +130,10 @@ from ansible.inventory.host import Host
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable, to_safe_group_name
 from ansible.template import trust_as_template
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import (
+
+from ..module_utils._model.nodes import COMPLETE, Discovery
+from ..module_utils._model.options import Source
+from ..plugin_utils._inventory.cluster_file import (
     TAKEN_NAMES,
     check_filters,
     check_keys,
@@ -144,9 +145,9 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluste
     host_vars,
     problem_vars,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.problems import InventoryProblems
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import content_of, is_cluster_file
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
+from ..plugin_utils._inventory.problems import InventoryProblems
+from ..plugin_utils._inventory.raw_text import content_of, is_cluster_file
+from ..plugin_utils._inventory.source_options import (
     PluginError,
     digest_of,
     discovery_from,

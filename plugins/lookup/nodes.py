@@ -69,13 +69,9 @@ from typing import Any
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
-    PluginError,
-    discovery_from,
-    plain,
-    source_from,
-)
+
+from ..module_utils._model.nodes import COMPLETE
+from ..plugin_utils._inventory.source_options import PluginError, discovery_from, plain, source_from
 
 _OPTIONS = ("topology", "strategy", "config")
 

@@ -8,16 +8,13 @@ from __future__ import annotations
 from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    ClusterError,
-    FailedWithResult,
-    MissingLibraryError,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import unknown_options
-from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import verbosity_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import capture
+
+from ._io.secrets import mask
+from ._model.errors import ClusterError, FailedWithResult, MissingLibraryError
+from ._model.results import Returned
+from ._model.suggestions import unknown_options
+from ._private_api import verbosity_of
+from ._reconcile.debug_log import capture
 
 DEBUG_VERBOSITY = 3
 """From this verbosity on (``-vvv``), a result has the key ``debug_log``."""

@@ -462,17 +462,17 @@ rounds:
 
 from dataclasses import replace
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import keep_whole
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import pace_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, failing_on
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events_file import EventsFile
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ..module_utils._config.topology import topology_of
+from ..module_utils._config.values import duration_of
+from ..module_utils._model.errors import RoundError
+from ..module_utils._model.results import Returned
+from ..module_utils._module import Command, Request, run
+from ..module_utils._reconcile.loop import keep_whole
+from ..module_utils._reconcile.pace import pace_of
+from ..module_utils._reconcile.runs import converge, failing_on
+from ..module_utils._results.events_file import EventsFile
+from ..module_utils._state.topology_state import open_state
 
 
 def run_module(request: Request) -> Returned:

@@ -290,12 +290,12 @@ plan:
       reason: island
 """
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import failing_on, inspect
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ..module_utils._config.topology import topology_of
+from ..module_utils._model.results import Returned
+from ..module_utils._module import Command, Request, run
+from ..module_utils._reconcile.runs import failing_on, inspect
+from ..module_utils._state.topology_state import open_state
 
 
 def run_module(request: Request) -> Returned:

@@ -108,14 +108,14 @@ import os
 import socket
 import time
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ..module_utils._config.topology import topology_of
+from ..module_utils._config.values import duration_of
+from ..module_utils._model.errors import OptionError
+from ..module_utils._model.results import Returned
+from ..module_utils._module import Command, Request, run
+from ..module_utils._state.schema import Pause
+from ..module_utils._state.topology_state import open_state
 
 _LONGEST = 999_999_999 * 86400
 """The state file cannot hold a later time."""

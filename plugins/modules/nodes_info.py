@@ -157,15 +157,15 @@ notes:
   sample: []
 """
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DISCOVERY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, PARTIAL
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log_discovery, log_duration
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import listing_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
+from ..module_utils._config.argument_spec import DISCOVERY_SPEC
+from ..module_utils._config.topology import source_of
+from ..module_utils._model.errors import FailedWithResult
+from ..module_utils._model.nodes import FAILED, PARTIAL
+from ..module_utils._model.results import Returned
+from ..module_utils._module import Command, Request, run
+from ..module_utils._reconcile.debug_log import log_discovery, log_duration
+from ..module_utils._results.discovery_data import listing_of
+from ..module_utils._strategies.registry import discover
 
 
 def run_module(request: Request) -> Returned:

@@ -87,8 +87,10 @@ topologies:
   description: The result of each topology that is done, by host.
   returned: for V(converge) and V(read)
   type: dict
+  sample: {chat: {changed: false, verdict: whole}}
 pending:
   description: The task file of the role P(selfheal.cluster.converge#role) that a host still has to run, by host.
   returned: for V(converge) and V(read)
   type: dict
+  sample: {chat: hooks/run}
 """

@@ -23,8 +23,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlan
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import shown as event_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import check_variables
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.stats import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table as table_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
 

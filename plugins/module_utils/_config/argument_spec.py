@@ -11,10 +11,10 @@ from __future__ import annotations
 
 from typing import Any, Iterable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import POLICY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, Options
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
+from .._drivers import registry as drivers
+from .._model.options import CALLS, Options
+from .._strategies import registry as strategies
+from .policy_options import POLICY_SPEC
 
 DEFAULT_DRIVER = "erlang"
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 import re
 from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, list_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import HAS_PORT, loose_name, why_not_a_host
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import A_DAY, Spec
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
+from .._model.errors import OptionError
+from .._model.names import HAS_PORT, loose_name, why_not_a_host
+from .._model.options import A_DAY, Spec
+from .._model.policy import Policy
+from .values import duration_of, list_of
 
 POLICY_SPEC: Spec = {
     "accept_loss": {"type": "list", "elements": "str", "default": []},

@@ -8,21 +8,11 @@ from __future__ import annotations
 from typing import Any, Collection, Mapping, Optional
 
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DEFAULT_DRIVER
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import (
-    check_protect,
-    policy_of,
-    policy_warnings,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, list_of, time_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import (
-    HAS_PORT,
-    check_node_name,
-    why_not_a_host,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
+
+from .._drivers import registry as drivers
+from .._model.errors import OptionError
+from .._model.names import HAS_PORT, check_node_name, why_not_a_host
+from .._model.options import (
     CALLS,
     DURATION,
     FENCE,
@@ -34,9 +24,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
     check_known,
     check_own,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
+from .._model.reasons import VERDICTS
+from .._model.suggestions import did_you_mean
+from .._strategies import registry as strategies
+from .argument_spec import DEFAULT_DRIVER
+from .policy_options import check_protect, policy_of, policy_warnings
+from .values import duration_of, list_of, time_of
 
 AUTO = "auto"
 BUSY = "busy"

@@ -11,7 +11,7 @@ from datetime import datetime, timedelta, timezone, tzinfo
 from itertools import groupby
 from typing import Any, Iterable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from .._model.errors import OptionError
 
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
 # The units of Go's time.ParseDuration and of systemd.time(7), which also defines the length of a month and a year.

@@ -35,11 +35,11 @@ from __future__ import annotations
 
 from typing import Callable, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+from .._model.nodes import Node
+from .._model.observation import Observation, Unreachable
+from .._model.outcomes import Done, Failed, Outcome
+from .._model.plan import Action, Stage
+from .._rules.base import Rules
 
 Report = Callable[[Action, Outcome], None]
 """The callback that takes the outcome of an action."""

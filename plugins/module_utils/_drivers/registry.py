@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from typing import Callable, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd import driver as ejabberd
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang import driver as erlang
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import driver as etcd
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import driver as exec_driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import driver as rabbitmq
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Topology
+from .._model.options import DriverOptions, Topology
+from .base import Driver
+from .ejabberd import driver as ejabberd
+from .erlang import driver as erlang
+from .etcd import driver as etcd
+from .exec import driver as exec_driver
+from .rabbitmq import driver as rabbitmq
 
 _DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
     "erlang": (erlang.ErlangDriver, erlang.OPTIONS),

@@ -11,17 +11,12 @@ from __future__ import annotations
 
 from typing import Any, Callable, List, Mapping, Optional, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import (
-    Driver,
-    Problems,
-    Report,
-    report_problems,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+from .._model.nodes import Node
+from .._model.observation import Observation, Unreachable, View
+from .._model.options import DriverOptions
+from .._model.plan import PRUNE, Action, Stage
+from .._rules.base import Rules
+from .base import Driver, Problems, Report, report_problems
 
 LOOKS = 5
 """How many times the views are read until they show an action."""

@@ -8,10 +8,10 @@ from __future__ import annotations
 import asyncio
 from typing import Any, Optional, Sequence, Union
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import VERSION, decode_at, part_at
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.encoder import encode_part
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, Pid, Ref, TermError
+from .decoder import VERSION, decode_at, part_at
+from .encoder import encode_part
+from .errors import BadRpc
+from .terms import Atom, Pid, Ref, TermError
 
 _PASS_THROUGH = 112
 _SEND = 2

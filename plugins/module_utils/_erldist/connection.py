@@ -9,38 +9,16 @@ import asyncio
 import errno
 from typing import Any, Optional, Sequence, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import (
-    CallBatch,
-    CallResult,
-    RemoteCall,
-    Switchboard,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import MAX_BYTES
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
-    BadRpc,
-    CallTimeout,
-    ConnectionLost,
-    EpmdUnreachable,
-    GarbledAnswer,
-    NodeUnreachable,
-    TlsFailed,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.handshake import Handshake
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import TermError
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls, TlsStream
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.wire import Wire
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
-    Address,
-    DeadlinePassed,
-    Dial,
-    addresses_of,
-    before,
-    dial,
-    literal,
-    shared_out,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from .._io.net import Address, DeadlinePassed, Dial, addresses_of, before, dial, literal, shared_out
+from .._model.errors import UnreachableError
+from . import epmd
+from .calls import CallBatch, CallResult, RemoteCall, Switchboard
+from .decoder import MAX_BYTES
+from .errors import BadRpc, CallTimeout, ConnectionLost, EpmdUnreachable, GarbledAnswer, NodeUnreachable, TlsFailed
+from .handshake import Handshake
+from .terms import TermError
+from .tls_session import Tls, TlsStream
+from .wire import Wire
 
 _TLS_ALERT = b"\x15\x03"
 _AMQP = b"AMQP"

@@ -13,7 +13,7 @@ from __future__ import annotations
 import struct
 from typing import Any, Callable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import (
+from .terms import (
     MAX_ATOM_CHARACTERS,
     MAX_INTEGER_BYTES,
     Atom,

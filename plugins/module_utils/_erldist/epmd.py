@@ -11,20 +11,8 @@ import re
 import socket
 from typing import Callable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
-    EpmdUnreachable,
-    GarbledAnswer,
-    NotRegistered,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
-    Address,
-    DeadlinePassed,
-    Dial,
-    addresses_of,
-    before,
-    dial,
-    shared_out,
-)
+from .._io.net import Address, DeadlinePassed, Dial, addresses_of, before, dial, shared_out
+from .errors import EpmdUnreachable, GarbledAnswer, NotRegistered
 
 _NAMES_REQUEST = b"\x00\x01\x6e"
 _PORT2_REQ = 122

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, UnreachableError
+from .._model.errors import ClusterError, UnreachableError
 
 EPMD, PORT, HANDSHAKE, COOKIE = "epmd", "port", "handshake", "cookie"
 """The phases of an opening, in their order."""

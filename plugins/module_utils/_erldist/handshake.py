@@ -16,15 +16,8 @@ import struct
 import sys
 from typing import Any, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
-    ConnectionLost,
-    CookieRejected,
-    GarbledAnswer,
-    HandshakeRefused,
-    NameInUse,
-    WrongNode,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from .._model.errors import UnreachableError
+from .errors import ConnectionLost, CookieRejected, GarbledAnswer, HandshakeRefused, NameInUse, WrongNode
 
 _EXTENDED_REFERENCES = 1 << 2
 _FUN_TAGS = 1 << 4

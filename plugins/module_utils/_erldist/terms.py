@@ -12,7 +12,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from .._model.errors import UnreachableError
 
 MAX_ATOM_CHARACTERS = 255
 MAX_INTEGER_BYTES = 1024

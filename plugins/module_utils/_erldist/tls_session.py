@@ -14,7 +14,7 @@ import ssl
 from dataclasses import dataclass
 from typing import Any, Mapping, Union
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import TlsFailed
+from .errors import TlsFailed
 
 _RECORD = 16384
 _NAMES_SHOWN = 5

@@ -16,8 +16,8 @@ import socket
 from dataclasses import dataclass
 from typing import Any, Awaitable, Callable, Iterator, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from .._model.errors import UnreachableError
+from .threads import to_thread
 
 _UNDER_WAY = (errno.EINPROGRESS, errno.EALREADY, errno.EWOULDBLOCK)
 

@@ -9,7 +9,7 @@ import codecs
 import re
 from typing import Iterable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import MASK
+from .secrets import MASK
 
 LENGTH = 400
 _HEEDED = 4 * LENGTH

@@ -19,28 +19,11 @@ import ssl
 from dataclasses import dataclass, field
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import (
-    Loaded,
-    client_configuration,
-    load_kubeconfig,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
-    KubeconfigSource,
-    choose,
-    source_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import (
-    TokenConfiguration,
-    load_service_account,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.transport import (
-    context_of,
-    digest_of,
-    is_proxied,
-    pool_of,
-    require_urllib3,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from .._model.errors import OptionError
+from .kubeconfig import Loaded, client_configuration, load_kubeconfig
+from .kubeconfig_files import KubeconfigSource, choose, source_of
+from .token_configuration import TokenConfiguration, load_service_account
+from .transport import context_of, digest_of, is_proxied, pool_of, require_urllib3
 
 USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"

@@ -25,15 +25,12 @@ from concurrent.futures import Future
 from datetime import datetime
 from typing import Any, Callable, Collection, Hashable, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import shared
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import masked, one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
-    MalformedError,
-    text_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kuberc import why_not_allowed
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from .._io.sharing import shared
+from .._io.text import masked, one_line
+from .._io.threads import in_a_thread
+from .._model.errors import DiscoveryError
+from .kubeconfig_files import MalformedError, text_in
+from .kuberc import why_not_allowed
 
 SECONDS = 60.0
 """Time limit of a plugin. It is long, since some ask a cloud for a token and retry."""

@@ -12,9 +12,9 @@ from datetime import datetime, timezone
 from typing import Any, Mapping, Optional
 from urllib.parse import urlsplit
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
+from .._io.secrets import mask
+from .._io.text import one_line
+from .auth import ApiConnection
 
 _TIME = "%Y-%m-%d %H:%M UTC"
 _MAX_CERTIFICATE_BYTES = 1024 * 1024

@@ -16,24 +16,11 @@ import traceback
 from typing import Any, Mapping, NamedTuple, Optional
 from urllib.parse import quote
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import credentials_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
-    Chosen,
-    KubeconfigSource,
-    MalformedError,
-    choose,
-    not_a_kubeconfig,
-    text_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import (
-    token_configuration_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.transport import is_proxied
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    DiscoveryError,
-    MissingLibraryError,
-    OptionError,
-)
+from .._model.errors import DiscoveryError, MissingLibraryError, OptionError
+from .credential_plugin import credentials_of
+from .kubeconfig_files import Chosen, KubeconfigSource, MalformedError, choose, not_a_kubeconfig, text_in
+from .token_configuration import token_configuration_of
+from .transport import is_proxied
 
 _IMPORTING = threading.Lock()
 _FILES = threading.Lock()

@@ -19,7 +19,7 @@ import traceback
 from dataclasses import dataclass
 from typing import Any, Iterator, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import MissingLibraryError, OptionError
+from .._model.errors import MissingLibraryError, OptionError
 
 _OPTION = "config.kubeconfig"
 _MAX_BYTES = 16 * 1024 * 1024

@@ -12,10 +12,7 @@ import os
 import shutil
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
-    MalformedError,
-    yaml_of,
-)
+from .kubeconfig_files import MalformedError, yaml_of
 
 _MAX_BYTES = 1024 * 1024
 

@@ -15,12 +15,10 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Any, Hashable, Iterator, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import shared
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
-    AbortableConnection,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.transport import pool_of
+from .._io.sharing import shared
+from .abortable_connection import AbortableConnection
+from .auth import ApiConnection
+from .transport import pool_of
 
 STALLED = 0.1
 """Seconds without a change of turns after which nobody waits any more."""

@@ -20,33 +20,13 @@ from functools import partial
 from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
 from urllib.parse import urlencode
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread, within
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import forget_tokens
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
-    about_break,
-    about_path,
-    about_tls,
-    explanation,
-    message_of,
-    root_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_connection import (
-    ListConnection,
-    list_connection,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import (
-    RESOURCES,
-    Resource,
-    announced_token,
-    page_of,
-    without_bulk,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    ClusterError,
-    DiscoveryError,
-    OptionError,
-)
+from .._io.threads import in_a_thread, within
+from .._model.errors import ClusterError, DiscoveryError, OptionError
+from .auth import ApiConnection
+from .credential_plugin import forget_tokens
+from .diagnostics import about_break, about_path, about_tls, explanation, message_of, root_of
+from .list_connection import ListConnection, list_connection
+from .resources import RESOURCES, Resource, announced_token, page_of, without_bulk
 
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000

@@ -9,11 +9,11 @@ import re
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest, list_all
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import LABEL
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from .._model.addresses import canonical
+from .._model.errors import DiscoveryError
+from .auth import ApiConnection
+from .list_requests import ListRequest, list_all
+from .resources import LABEL
 
 _POD_NAME = re.compile(rf"{LABEL}(?:\.{LABEL})*")
 _PAGE = 100

@@ -25,33 +25,14 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import (
-    Address,
-    DeadlinePassed,
-    addresses_of,
-    dial,
-    shared_out,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import (
-    USER_AGENT,
-    ApiConnection,
-    connect,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import forget_tokens
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
-    about_tls,
-    explanation,
-    message_of,
-    says_gone,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    ClusterError,
-    MissingLibraryError,
-    PortForwardError,
-)
+from .._io.net import Address, DeadlinePassed, addresses_of, dial, shared_out
+from .._io.text import one_line
+from .._io.threads import to_thread
+from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
+from .auth import USER_AGENT, ApiConnection, connect
+from .credential_plugin import forget_tokens
+from .diagnostics import about_tls, explanation, message_of, says_gone
+from .pods import Pod
 
 if TYPE_CHECKING:
     from websockets.asyncio.client import ClientConnection

@@ -11,8 +11,8 @@ from __future__ import annotations
 import re
 from typing import Any, NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import version_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
+from .._model.errors import DiscoveryError
+from .stream import version_in
 
 _HEAD = 8192
 _ANNOUNCED = re.compile(rb'\{[^{}]*"metadata": ?\{[^{}]*"continue": ?"([\w=-]+)"')

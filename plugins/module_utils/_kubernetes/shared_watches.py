@@ -22,16 +22,10 @@ from functools import partial
 from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, Optional, Sequence
 from urllib.parse import quote
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import way_to
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import (
-    Callback,
-    Listener,
-    Values,
-    Watch,
-    until_one_fails,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
+from .._model.errors import ClusterError
+from .auth import way_to
+from .list_requests import ListRequest
+from .watch import Callback, Listener, Values, Watch, until_one_fails
 
 _GATHERING = 0.5
 """Seconds for further topologies to come, before a watch begins with all of them."""

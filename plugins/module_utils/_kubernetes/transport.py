@@ -13,8 +13,8 @@ from typing import Any, Optional
 from urllib.parse import unquote, urlsplit
 from urllib.request import getproxies
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import TokenConfiguration
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, MissingLibraryError
+from .._model.errors import DiscoveryError, MissingLibraryError
+from .token_configuration import TokenConfiguration
 
 
 def require_urllib3() -> None:

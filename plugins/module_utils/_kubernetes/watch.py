@@ -11,21 +11,12 @@ import random
 import threading
 from typing import AbstractSet, Any, Callable, Coroutine, Iterable, Mapping, Optional, Protocol, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
-    AbortableConnection,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ApiError, ListRequest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
-    LONGEST_DELAY,
-    Backoff,
-    WatchEvent,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch_attempt import (
-    SilentError,
-    WatchAttempt,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, DiscoveryError
+from .._io.threads import to_thread
+from .._model.errors import ClusterError, DiscoveryError
+from .abortable_connection import AbortableConnection
+from .list_requests import ApiError, ListRequest
+from .stream import LONGEST_DELAY, Backoff, WatchEvent
+from .watch_attempt import SilentError, WatchAttempt
 
 SHORTEST = 1.0
 """Seconds that a stream must last to count as working. What ended a shorter one would end the next one at once too."""

@@ -17,29 +17,12 @@ import random
 import time
 from typing import Any, Callable, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.abortable_connection import (
-    AbortableConnection,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, connect
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import root_of, sanitized
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
-    MAX_BYTES,
-    ApiError,
-    ListRequest,
-    read_answer,
-    read_page,
-    refusal,
-    send,
-    translated_errors,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import version_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
-    BOOKMARK,
-    ERROR,
-    GarbledError,
-    WatchDecoder,
-    WatchEvent,
-)
+from .abortable_connection import AbortableConnection
+from .auth import ApiConnection, connect
+from .diagnostics import root_of, sanitized
+from .list_requests import MAX_BYTES, ApiError, ListRequest, read_answer, read_page, refusal, send, translated_errors
+from .resources import version_of
+from .stream import BOOKMARK, ERROR, GarbledError, WatchDecoder, WatchEvent
 
 SECONDS = (120, 240)
 """How long the server is to keep a stream open: at random, so that many of them do not come back at the same time."""

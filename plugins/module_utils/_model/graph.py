@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Collection, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from .observation import View
 
 
 def islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:

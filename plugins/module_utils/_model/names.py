@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from typing import Any, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical, same_text
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from .addresses import canonical, same_text
+from .errors import OptionError
 
 HAS_PORT = "has a port"
 

@@ -10,7 +10,7 @@ from functools import cached_property
 from itertools import combinations
 from typing import AbstractSet, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable, TableReport
+from .member_table import MemberTable, TableReport
 
 DISAGREE = "do not agree on who is in the cluster and runs"
 

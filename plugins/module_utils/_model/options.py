@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_basename
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
+from .errors import OptionError
+from .names import check_basename
+from .policy import Policy
+from .suggestions import did_you_mean
 
 Spec = Mapping[str, Mapping[str, Any]]
 """An argument spec, as Ansible has it."""

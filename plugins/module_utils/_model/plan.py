@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Callable, NamedTuple, Optional, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from .reasons import Reason
 
 CONNECT = "connect"
 PRUNE = "prune"

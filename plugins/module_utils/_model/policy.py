@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from typing import Callable, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from .nodes import Discovery
 
 PRUNED_LATELY = 5 * 60
 """Seconds for which a prune counts towards ``max_prune``."""

@@ -12,9 +12,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import AbstractSet, Iterable, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Answered, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import Caches
+from .._model.nodes import COMPLETE, Answered, Discovery
+from .._model.policy import Absence
+from .evidence import Caches
 
 _AN_HOUR, _A_DAY = 3600.0, 86400.0
 _GAP = 3

@@ -13,7 +13,7 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Iterable, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery
+from .._model.nodes import Answered, Discovery
 
 LONGEST_WAIT = 60.0
 """The most seconds that a run waits for each confirmation that is not from a cache."""

@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from .._model.plan import CONNECT, PRUNE, REFUSE, Action
+from .._model.reasons import Reason
 
 _CONNECTED_IN_VAIN = (
     "it was connected and lacks links again: some members refuse each other, for example because of different cookies "

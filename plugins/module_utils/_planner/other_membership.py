@@ -12,11 +12,11 @@ from __future__ import annotations
 
 from typing import Iterable, Iterator, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, REFUSE, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+from .._model.member_table import RABBITMQ
+from .._model.observation import Observation
+from .._model.plan import CONNECT, REFUSE, Action
+from .._model.reasons import Reason
+from .._rules.base import Rules
 
 _MOST_NAMES = 3
 _LEAVES = {

@@ -7,21 +7,16 @@ from __future__ import annotations
 
 from typing import Iterator, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
-    FAILED,
-    NOT_READY,
-    TERMINATING,
-    Discovery,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, PRUNE, Action, Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import Gates
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import not_whole, without_links
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import prune_actions, undesired_members
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+from .._model.graph import islands
+from .._model.nodes import FAILED, NOT_READY, TERMINATING, Discovery
+from .._model.observation import Observation
+from .._model.plan import KEEP, PRUNE, Action, Plan
+from .._model.policy import Absence, Policy
+from .._model.reasons import Reason
+from .._rules.base import Rules
+from .gates import Gates
+from .other_membership import not_whole, without_links
+from .prune import prune_actions, undesired_members
 
 
 def plan(

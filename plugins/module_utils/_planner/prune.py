@@ -8,19 +8,14 @@ from __future__ import annotations
 from fnmatch import fnmatchcase
 from typing import Iterator, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import loose_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import KEEP, PRUNE, REFUSE, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import (
-    PRUNED_LATELY,
-    Absence,
-    Policy,
-    minutes,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.other_membership import may_not_leave
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+from .._model.names import loose_name
+from .._model.nodes import COMPLETE, Discovery
+from .._model.observation import Observation
+from .._model.plan import KEEP, PRUNE, REFUSE, Action
+from .._model.policy import PRUNED_LATELY, Absence, Policy, minutes
+from .._model.reasons import Reason
+from .._rules.base import Rules
+from .other_membership import may_not_leave
 
 _COMES_BACK = "; delete its database before it is started again, or it comes back as a member by itself"
 _WILL_GO = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)

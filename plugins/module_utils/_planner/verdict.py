@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, PARTIAL, READY, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
+from .._model.nodes import FAILED, PARTIAL, READY, Discovery
+from .._model.observation import Observation
+from .._model.plan import Plan
+from .._model.reasons import Reason, Verdict
 
 _CHANGING = (Reason.AWAITING_START, Reason.CHANGING, Reason.UNKNOWN)
 """Reasons of refusals that end once a change under way has come to its end."""

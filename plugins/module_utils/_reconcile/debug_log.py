@@ -15,10 +15,10 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Callable, Iterable, Iterator, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action, Plan
+from .._model.nodes import Discovery
+from .._model.observation import Observation
+from .._model.outcomes import Done, Outcome
+from .._model.plan import Action, Plan
 
 MAX_LINES = 5000
 MAX_LINE_LENGTH = 1000

@@ -9,21 +9,15 @@ import asyncio
 from collections import Counter
 from typing import AbstractSet, Awaitable, Callable, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
-    Done,
-    Failed,
-    Outcome,
-    Pending,
-    Unknown,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import REJOINED_LATELY
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log_duration, log_outcome
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
+from .._drivers.base import Driver
+from .._model.nodes import Node
+from .._model.observation import Observation
+from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from .._model.plan import CONNECT, PRUNE, Action, Plan, Stage
+from .._model.policy import REJOINED_LATELY
+from .._results.record import RunRecord
+from .._state.topology_state import TopologyState
+from .debug_log import log_duration, log_outcome
 
 Outcomes = Mapping[Action, Outcome]
 

@@ -9,16 +9,16 @@ import asyncio
 import contextlib
 from typing import Any, Coroutine, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source, Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace, Retries, wait_until_due
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import check_rounds, run
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import watch
+from .._model.errors import OptionError, RoundAborted
+from .._model.options import Source, Topology
+from .._model.results import Returned
+from .._results.events import Emit
+from .._results.history import History
+from .._state.topology_state import TopologyState
+from .._strategies.registry import watch
+from .pace import Pace, Retries, wait_until_due
+from .reconciler import Reconciler
+from .runs import check_rounds, run
 
 _OVERTIME = 120.0
 """Seconds for the last run to finish after the duration is over."""

@@ -11,11 +11,11 @@ import time
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import watch_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
+from .._config.topology import watch_of
+from .._config.values import duration_of
+from .._model.errors import OptionError
+from .._model.options import Source
+from .._strategies.registry import options_of
 
 TTL = "ttl"
 INTERVAL = 30.0

@@ -11,44 +11,24 @@ from dataclasses import replace
 from enum import Enum
 from typing import Awaitable, Callable, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
-    COMPLETE,
-    FAILED,
-    READY,
-    Discovery,
-    Node,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Unknown
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
-    LONGEST_WAIT,
-    pause_until_fresh,
-    samples_among,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.gates import Gates
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.prune import prune_candidates
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import (
-    log_discovery,
-    log_duration,
-    log_observation,
-    log_plan,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.executor import (
-    Executor,
-    Outcomes,
-    failed,
-    under_way,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
+from .._drivers.base import Driver
+from .._model.errors import RoundAborted
+from .._model.nodes import COMPLETE, FAILED, READY, Discovery, Node
+from .._model.observation import Observation
+from .._model.options import Topology
+from .._model.outcomes import Unknown
+from .._model.plan import Plan
+from .._model.reasons import Reason
+from .._planner.evidence import LONGEST_WAIT, pause_until_fresh, samples_among
+from .._planner.gates import Gates
+from .._planner.plan import plan
+from .._planner.prune import prune_candidates
+from .._results.record import RunRecord
+from .._state.directory import StateError
+from .._state.topology_state import TopologyState
+from .._strategies.registry import options_of
+from .debug_log import log_discovery, log_duration, log_observation, log_plan
+from .executor import Executor, Outcomes, failed, under_way
 
 log = logging.getLogger(__name__)
 

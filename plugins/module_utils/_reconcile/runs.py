@@ -8,30 +8,21 @@ from __future__ import annotations
 import asyncio
 from typing import Any, Callable, Collection, Coroutine, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import BUSY, fail_on_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import addresses_of, literal
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    OptionError,
-    RoundAborted,
-    RoundError,
-    UnreachableError,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned, Story
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.signals import interruptible
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_explanation import (
-    Sight,
-    nodes_meant,
-    story,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import Earlier, RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
+from .._config.topology import BUSY, fail_on_of
+from .._drivers.registry import driver_for
+from .._io.net import addresses_of, literal
+from .._io.threads import to_thread
+from .._model.errors import OptionError, RoundAborted, RoundError, UnreachableError
+from .._model.nodes import Discovery
+from .._model.options import Topology
+from .._model.results import Returned, Story
+from .._results.events import Emit
+from .._results.node_explanation import Sight, nodes_meant, story
+from .._results.record import Earlier, RunRecord
+from .._state.topology_state import TopologyState
+from .._strategies.registry import discover
+from .reconciler import Reconciler
+from .signals import interruptible
 
 _RESOLVER_TIMEOUT = 2.0
 """Seconds. The driver has resolved the same name just before."""

@@ -7,13 +7,9 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
-    UNSTARTED,
-    MemberTable,
-    TableReport,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
+from .._model.graph import islands
+from .._model.member_table import UNSTARTED, MemberTable, TableReport
+from .._model.observation import Observation, View
 
 MATRIX_UP_TO = 40
 """The most members that the matrix shows; a larger mesh is summarised by island."""

@@ -10,16 +10,7 @@ import math
 from dataclasses import replace
 from typing import Any, Dict, List, Mapping, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
-    COMPLETE,
-    FAILED,
-    NODE_STATES,
-    PARTIAL,
-    READY,
-    Answered,
-    Discovery,
-    Node,
-)
+from .._model.nodes import COMPLETE, FAILED, NODE_STATES, PARTIAL, READY, Answered, Discovery, Node
 
 _MOST = 10000
 """The most entries of ``answers``, of ``still_running`` and of ``notes``."""

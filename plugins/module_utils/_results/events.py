@@ -11,10 +11,10 @@ from __future__ import annotations
 import time
 from typing import Callable, Iterator, Mapping, Optional, Sequence, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Pending
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import RunEvent, TimedEvent
+from .._model.observation import Observation
+from .._model.outcomes import Done, Failed, Outcome, Pending
+from .._model.plan import CONNECT, PRUNE, Action, Plan
+from .._model.results import RunEvent, TimedEvent
 
 Islands = Sequence[Sequence[str]]
 Emit = Callable[[TimedEvent], None]

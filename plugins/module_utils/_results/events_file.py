@@ -10,7 +10,7 @@ import json
 import os
 from typing import Any, Callable, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from .._model.errors import OptionError
 
 
 class EventsFile:

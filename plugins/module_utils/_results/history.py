@@ -9,29 +9,13 @@ import time
 from collections import deque
 from typing import Iterator, Optional, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
-    COMPLETE,
-    FAILED,
-    TERMINATING,
-    Discovery,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import (
-    Link,
-    MembershipResult,
-    RunEvent,
-    Step,
-    TimedEvent,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit, run_event, with_time
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import (
-    FLAPPING,
-    MOST_KEPT,
-    Earlier,
-    RunRecord,
-)
+from .._model.nodes import COMPLETE, FAILED, TERMINATING, Discovery
+from .._model.observation import Observation
+from .._model.plan import CONNECT, PRUNE
+from .._model.reasons import Reason
+from .._model.results import Link, MembershipResult, RunEvent, Step, TimedEvent
+from .events import Emit, run_event, with_time
+from .record import FLAPPING, MOST_KEPT, Earlier, RunRecord
 
 _EMITTED_AGAIN_AFTER = 3600.0
 """Seconds after which a flapping refusal is emitted again."""

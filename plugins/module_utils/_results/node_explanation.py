@@ -11,23 +11,16 @@ from __future__ import annotations
 
 from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Phase
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_text
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import (
-    CONNECT,
-    KEEP,
-    PRUNE,
-    REFUSE,
-    Action,
-    Plan,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Story, StoryLine
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import nearest
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import few, natural
+from .._drivers.base import Phase
+from .._model.addresses import same_text
+from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
+from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
+from .._model.observation import Observation, Unreachable
+from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
+from .._model.reasons import Reason
+from .._model.results import Story, StoryLine
+from .._model.suggestions import nearest
+from .causes import few, natural
 
 DOCUMENTATION = "https://github.com/selfheal/cluster/blob/main/docs/docsite/rst"
 CONVERGE, STRATEGIES, REFUSED = "policy.rst#what-a-round-does", "strategies.rst", "messages.rst#refused"

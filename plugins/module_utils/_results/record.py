@@ -12,19 +12,13 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
-    Done,
-    Failed,
-    Outcome,
-    Pending,
-    Unknown,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import (
+from .._model.member_table import MemberTable
+from .._model.nodes import COMPLETE, FAILED, Discovery
+from .._model.observation import Observation
+from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
+from .._model.reasons import Reason, Verdict
+from .._model.results import (
     Change,
     Diff,
     InfoResult,
@@ -38,12 +32,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
     TableSeen,
     VerdictEvent,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit, Events, utc_now
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.waiting import report_waiting
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
+from .._planner.verdict import verdicts
+from .._rules.base import Rules
+from .causes import causes, few
+from .diagram import picture
+from .events import Emit, Events, utc_now
+from .waiting import report_waiting
 
 MOST_KEPT = 1000
 """A result keeps this many of the newest steps, events, connects and prunes. A loop emits each event at once."""

@@ -9,8 +9,8 @@ import asyncio
 from contextlib import contextmanager
 from typing import Iterator, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Emit, run_event, with_time
+from .._model.plan import CONNECT, PRUNE
+from .events import Emit, run_event, with_time
 
 QUIET = 5.0
 """Seconds of a phase after which people want to know what is going on."""

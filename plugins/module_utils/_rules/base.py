@@ -19,19 +19,12 @@ from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import (
-    CONNECT,
-    PRUNE,
-    REFUSE,
-    Action,
-    Plan,
-    Stage,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
+from .._model.graph import islands
+from .._model.nodes import Discovery
+from .._model.observation import Observation, View
+from .._model.options import CALLS
+from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan, Stage
+from .._model.reasons import Reason
 
 _MOST_NAMED = 3
 BY_LINK = frozenset(CALLS)

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+from .base import Rules
+from .links.exclusive import Exclusive
+from .links.joins_alone import JoinsAlone
+from .links.pairwise import Pairwise
+from .links.transitive import Transitive
 
 
 @dataclass(frozen=True)

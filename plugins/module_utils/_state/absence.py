@@ -8,17 +8,17 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import Absences
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import Caches
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.claims import update_own_claims
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import iso_time, utc
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import State
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
+from .._model.nodes import COMPLETE, Discovery
+from .._model.observation import Observation
+from .._model.options import Topology
+from .._model.policy import Absence
+from .._planner.absence import Absences
+from .._planner.evidence import Caches
+from .._strategies.registry import options_of
+from .claims import update_own_claims
+from .clock import iso_time, utc
+from .schema import State
+from .store import StateStore
 
 
 class AbsenceTracker:

@@ -12,22 +12,15 @@ import threading
 import time
 from typing import AbstractSet, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import shared
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import counted_seconds
-from ansible_collections.selfheal.cluster.plugins.module_utils._state import clock as moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
-    State,
-    Unlisted,
-    decoded,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import (
-    read_state,
-    was_written_within,
-)
+from .._io.sharing import shared
+from .._model.addresses import canonical
+from .._model.nodes import Discovery
+from .._model.policy import Policy
+from .._planner.absence import counted_seconds
+from . import clock as moment
+from .clock import Moment
+from .schema import State, Unlisted, decoded
+from .store import read_state, was_written_within
 
 _AN_HOUR, _A_DAY = 3600.0, 86400.0
 _SAME_TIME = 600.0

@@ -14,9 +14,9 @@ import re
 import stat
 from typing import Any, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
+from .._model.errors import ClusterError
+from .._model.options import Topology
+from .._strategies.registry import options_of
 
 _NAME = "selfheal.cluster"
 _VARIABLE = "SELFHEAL_CLUSTER_MEMORY"

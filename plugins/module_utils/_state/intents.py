@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from typing import AbstractSet, Callable, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import UNSTARTED, Entry, MemberTable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import utc
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Intent, State
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+from .._model.member_table import UNSTARTED, Entry, MemberTable
+from .._model.plan import CONNECT
+from .clock import utc
+from .schema import Intent, State
+from .store import StateStore
 
 IsSettled = Callable[[str], bool]
 """Return True if a member, given by id or name, can no longer make a change that was requested from it."""

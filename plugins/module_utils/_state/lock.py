@@ -12,8 +12,8 @@ import os
 import socket
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError, prepare
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import open_private, try_to_lock
+from .directory import StateError, prepare
+from .private_files import open_private, try_to_lock
 
 _RETRY_INTERVAL = 0.1
 _MAX_BYTES = 4096

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import utc
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+from .clock import utc
+from .directory import StateError
+from .schema import Pause
+from .store import StateStore
 
 
 class PauseSwitch:

@@ -12,7 +12,7 @@ import os
 import time
 from typing import Iterator
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
+from .directory import StateError
 
 _HELD = (errno.EACCES, errno.EAGAIN)
 _LOCK_TIMEOUT = 2.0

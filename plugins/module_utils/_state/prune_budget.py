@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import AbstractSet
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import PRUNED_LATELY
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import State
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+from .._model.policy import PRUNED_LATELY
+from .schema import State
+from .store import StateStore
 
 
 class PruneBudget:

@@ -8,14 +8,14 @@ from __future__ import annotations
 from functools import partial
 from typing import AbstractSet, Any, Callable, Iterator, Optional, Sequence, TypeVar, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state import clock
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.claims import Claim, read_claims
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import State, decoded, encoded
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateFile
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend
+from . import clock
+from .claims import Claim, read_claims
+from .clock import Moment
+from .directory import StateError
+from .lock import ClusterLock
+from .schema import State, decoded, encoded
+from .store import StateFile
+from .topology_state import Backend
 
 T = TypeVar("T")
 

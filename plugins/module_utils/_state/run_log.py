@@ -11,14 +11,11 @@ import socket
 import time
 from typing import AbstractSet, Any, Iterator, Optional, Sequence, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Change, RunEvent
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import iso_time, utc
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import (
-    open_private,
-    replace_file,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import LastVerdict, State
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateStore
+from .._model.results import Change, RunEvent
+from .clock import iso_time, utc
+from .private_files import open_private, replace_file
+from .schema import LastVerdict, State
+from .store import StateStore
 
 _NAME = "changes.jsonl"
 _LARGEST = 256 * 1024

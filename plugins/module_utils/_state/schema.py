@@ -13,9 +13,9 @@ import json
 from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, FrozenSet, Iterable, List, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import Listed, Looks, Missing, Return
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
+from .._model.nodes import Answered
+from .._planner.absence import Listed, Looks, Missing, Return
+from .clock import Moment
 
 VERSION = 1
 _KEPT = 7 * 86400.0

@@ -9,16 +9,10 @@ import contextlib
 import os
 from typing import Callable, ContextManager, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError, prepare
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.private_files import locked_briefly, replace_file
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import (
-    DamagedError,
-    NewerError,
-    State,
-    decoded,
-    encoded,
-)
+from .clock import Moment
+from .directory import StateError, prepare
+from .private_files import locked_briefly, replace_file
+from .schema import DamagedError, NewerError, State, decoded, encoded
 
 _NAME = "state.json"
 _LARGEST = 64 * 1024 * 1024

@@ -8,22 +8,18 @@ from __future__ import annotations
 import logging
 from typing import Callable, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import MemorySeen
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.absence import AbsenceTracker
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.claims import (
-    ForeignClaims,
-    ReadClaims,
-    read_claims,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment, now, utc
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError, folder_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.intents import TableState
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.pause import PauseSwitch
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.prune_budget import PruneBudget
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.run_log import RunLog
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.store import StateFile, StateStore
+from .._model.options import Topology
+from .._model.results import MemorySeen
+from .absence import AbsenceTracker
+from .claims import ForeignClaims, ReadClaims, read_claims
+from .clock import Moment, now, utc
+from .directory import StateError, folder_of
+from .intents import TableState
+from .lock import ClusterLock
+from .pause import PauseSwitch
+from .prune_budget import PruneBudget
+from .run_log import RunLog
+from .store import StateFile, StateStore
 
 _NO_STATE = "this run knows nothing of earlier ones, and later ones nothing of it: max_prune counts over it alone"
 

@@ -8,25 +8,11 @@ from __future__ import annotations
 from functools import partial
 from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import (
-    Ip,
-    Prefix,
-    ip_of,
-    may_stand_for,
-    prefixes_in,
-    stands_for,
-    text_of,
-    why_no_host,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
-    ADDRESS_TYPES,
-    RESOLVER_OPTIONS,
-    QueryResult,
-    query_records,
-)
+from .._model.addresses import Ip, Prefix, ip_of, may_stand_for, prefixes_in, stands_for, text_of, why_no_host
+from .._model.names import name_of
+from .._model.nodes import Discovery, Node
+from .._model.options import Option, StrategyOptions, basename
+from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, QueryResult, query_records
 
 OPTIONS = StrategyOptions(
     {"query": Option(required=True), "node_basename": basename(), "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},

@@ -7,21 +7,13 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_text, usable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
-    RESOLVER_OPTIONS,
-    RecordsAnswer,
-    Srv,
-    query_records,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import (
-    service_of,
-    virtual_ip,
-)
+from .._model.addresses import same_text, usable
+from .._model.errors import OptionError
+from .._model.names import name_of
+from .._model.nodes import ADDRESSES, Discovery, Node
+from .._model.options import Option, StrategyOptions, basename
+from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, Srv, query_records
+from .common.service_names import service_of, virtual_ip
 
 OPTIONS = StrategyOptions(
     {"query": Option(required=True), "node_basename": basename(), **RESOLVER_OPTIONS},

@@ -13,23 +13,14 @@ import shutil
 import stat
 from typing import Any, Iterator, Mapping, Optional, Sequence, Tuple, Union
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import decode_file
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_text
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    DiscoveryError,
-    OptionError,
-    UnreachableError,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    Option,
-    StrategyOptions,
-    port,
-    seconds,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.local_epmd import nodes_of
+from .._erldist import epmd
+from .._io.text import decode_file
+from .._model.addresses import same_text
+from .._model.errors import DiscoveryError, OptionError, UnreachableError
+from .._model.names import check_node_name
+from .._model.nodes import Discovery, Node
+from .._model.options import Option, StrategyOptions, port, seconds
+from .local_epmd import nodes_of
 
 OPTIONS = StrategyOptions({"hosts_file": Option("path"), "epmd_port": port(4369), "timeout": seconds(5.0)})
 

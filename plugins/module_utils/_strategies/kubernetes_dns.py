@@ -7,24 +7,13 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.nameservers import (
-    RESOLV_CONF,
-    search_domains,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import (
-    ADDRESS_TYPES,
-    RESOLVER_OPTIONS,
-    query_records,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import (
-    service_of,
-    virtual_ip,
-    virtual_ip_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns import discovery_of
+from .._model.errors import OptionError
+from .._model.nodes import Discovery
+from .._model.options import Option, StrategyOptions, basename
+from .common.nameservers import RESOLV_CONF, search_domains
+from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, query_records
+from .common.service_names import service_of, virtual_ip, virtual_ip_of
+from .dns import discovery_of
 
 OPTIONS = StrategyOptions(
     {"service": Option(required=True), "node_basename": basename(), "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},

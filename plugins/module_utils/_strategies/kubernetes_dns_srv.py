@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from typing import Any, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions, basename
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import RESOLVER_OPTIONS
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.dns_srv import discover_targets
+from .._model.nodes import Discovery
+from .._model.options import Option, StrategyOptions, basename
+from .common.resolver import RESOLVER_OPTIONS
+from .dns_srv import discover_targets
 
 OPTIONS = StrategyOptions(
     {

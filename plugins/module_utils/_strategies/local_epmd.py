@@ -9,20 +9,11 @@ import asyncio
 import socket
 from typing import Any, Iterable, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    DiscoveryError,
-    OptionError,
-    UnreachableError,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    Option,
-    StrategyOptions,
-    port,
-    seconds,
-)
+from .._erldist import epmd
+from .._model.errors import DiscoveryError, OptionError, UnreachableError
+from .._model.names import check_node_name
+from .._model.nodes import Discovery, Node
+from .._model.options import Option, StrategyOptions, port, seconds
 
 OPTIONS = StrategyOptions(
     {"node_host": Option(), "epmd_port": port(4369), "timeout": seconds(5.0)},

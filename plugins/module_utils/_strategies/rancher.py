@@ -16,24 +16,12 @@ import socket
 from typing import Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import within
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import ip_of, text_of, why_no_host
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import name_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
-    NODE_STATES,
-    NOT_READY,
-    READY,
-    TERMINATING,
-    Discovery,
-    Node,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    Option,
-    StrategyOptions,
-    basename,
-    seconds,
-)
+from .._io.threads import within
+from .._model.addresses import ip_of, text_of, why_no_host
+from .._model.errors import DiscoveryError, OptionError
+from .._model.names import name_of
+from .._model.nodes import NODE_STATES, NOT_READY, READY, TERMINATING, Discovery, Node
+from .._model.options import Option, StrategyOptions, basename, seconds
 
 OPTIONS = StrategyOptions(
     {

@@ -11,21 +11,12 @@ from __future__ import annotations
 
 from typing import Any, Callable, Mapping, Protocol
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source, StrategyOptions
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import (
-    dns,
-    dns_srv,
-    erlang_hosts,
-    kubernetes_dns,
-    kubernetes_dns_srv,
-    local_epmd,
-    rancher,
-    static,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip import strategy as gossip
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes import strategy as kubernetes
+from .._model.errors import DiscoveryError
+from .._model.nodes import Discovery
+from .._model.options import Source, StrategyOptions
+from . import dns, dns_srv, erlang_hosts, kubernetes_dns, kubernetes_dns_srv, local_epmd, rancher, static
+from .gossip import strategy as gossip
+from .kubernetes import strategy as kubernetes
 
 
 class Strategy(Protocol):

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from typing import Any, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_address, same_text
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NODE_STATES, READY, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, StrategyOptions
+from .._model.addresses import same_address, same_text
+from .._model.errors import OptionError
+from .._model.names import check_name
+from .._model.nodes import NODE_STATES, READY, Discovery, Node
+from .._model.options import Option, StrategyOptions
 
 OPTIONS = StrategyOptions({"nodes": Option("list", elements="raw", required=True, may_be_empty=True)})
 

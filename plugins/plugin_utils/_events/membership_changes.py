@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.inert import inert
+from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery, Node
+from .._inventory.inert import inert
 
 STARTED = "started"
 CHANGED = "changed"

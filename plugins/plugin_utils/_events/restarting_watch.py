@@ -8,9 +8,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Retries
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import watch
+from ...module_utils._model.options import Source
+from ...module_utils._reconcile.pace import Retries
+from ...module_utils._strategies.registry import watch
 
 
 class NeverEndingWatch:

@@ -14,31 +14,18 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import AUTO
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import (
-    Pace,
-    Retries,
-    pace_of,
-    wait_until_due,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.membership_changes import (
-    LISTS_NOBODY,
-    MembershipDiff,
-    SourceEvent,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import NeverEndingWatch
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.topologies import source_of_topology, sources_in
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
-    PluginError,
-    discovery_from,
-    masked,
-    plain,
-)
+
+from ...module_utils._config.topology import AUTO
+from ...module_utils._config.values import duration_of
+from ...module_utils._io.threads import to_thread
+from ...module_utils._model.errors import ClusterError
+from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
+from ...module_utils._model.options import Source
+from ...module_utils._reconcile.pace import Pace, Retries, pace_of, wait_until_due
+from .._inventory.source_options import PluginError, discovery_from, masked, plain
+from .membership_changes import LISTS_NOBODY, MembershipDiff, SourceEvent
+from .restarting_watch import NeverEndingWatch
+from .topologies import source_of_topology, sources_in
 
 SPEC: dict[str, dict[str, Any]] = {
     "interval": {"type": "str", "default": "30"},

@@ -14,15 +14,11 @@ from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import get_file_vault_secret
 from ansible.template import Templar
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import (
-    check_keys,
-    check_name,
-    check_one_file,
-    check_top_level,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.raw_text import PLUGIN, is_cluster_file
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, source_from
+
+from ...module_utils._model.options import Source
+from .._inventory.cluster_file import check_keys, check_name, check_one_file, check_top_level
+from .._inventory.raw_text import PLUGIN, is_cluster_file
+from .._inventory.source_options import PluginError, source_from
 
 
 def sources_in(paths: Iterable[str]) -> list[Source]:

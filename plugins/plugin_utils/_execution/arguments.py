@@ -15,8 +15,9 @@ from ansible.errors import AnsibleValueOmittedError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.datatag import native_type_name
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Request, hints_for
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import secrets_in
+
+from ...module_utils._module import Request, hints_for
+from .._inventory.source_options import secrets_in
 
 _SHORTEST_SECRET = 6
 """A shorter secret often occurs inside other words, which are then masked too."""

@@ -15,8 +15,9 @@ from typing import Any
 
 from ansible import constants as C
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import SignalMaskedThread
+
+from ...module_utils._io.text import printable
+from .interruption import SignalMaskedThread
 
 _EVERY = 0.2
 _MOST = 1 << 20

@@ -16,22 +16,15 @@ from ansible import context
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible.template import Templar
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
-from ansible_collections.selfheal.cluster.plugins.module_utils._private_api import inventory_host
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
-    arguments_from,
-    request_of,
-    short_secrets,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import EventTailer, show
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import report_failure
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.role_options import RoleOptions
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import (
-    can_stand_in_for,
-    print_debug_log,
-    run_topologies,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import OWN, check_variables
+
+from ...module_utils._module import Command, Request
+from ...module_utils._private_api import inventory_host
+from .._inventory.variables import OWN, check_variables
+from .arguments import arguments_from, request_of, short_secrets
+from .event_tail import EventTailer, show
+from .loop_supervisor import report_failure
+from .role_options import RoleOptions
+from .runner import can_stand_in_for, print_debug_log, run_topologies
 
 _INVALID = (AnsibleError, TypeError, ValueError)
 

@@ -13,14 +13,14 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Request
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace, Retries, pace_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import check_rounds
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events_file import EventsFile
+from ...module_utils._config.topology import fail_on_of, topology_of
+from ...module_utils._config.values import duration_of
+from ...module_utils._model.errors import ClusterError
+from ...module_utils._module import Request
+from ...module_utils._reconcile.pace import Pace, Retries, pace_of
+from ...module_utils._reconcile.runs import check_rounds
+from ...module_utils._results.events import utc_now
+from ...module_utils._results.events_file import EventsFile
 
 _POLL_SECONDS = 0.5
 _SHORTEST = 0.1

@@ -20,23 +20,13 @@ from typing import Any
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
-    arguments_from,
-    request_of,
-    short_secrets,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import EventTailer, show
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import (
-    is_interrupted,
-    supervising_module,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import (
-    can_stand_in_for,
-    print_debug_log,
-    run_topologies,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import OWN, check_variables
+
+from ...module_utils._module import Command
+from .._inventory.variables import OWN, check_variables
+from .arguments import arguments_from, request_of, short_secrets
+from .event_tail import EventTailer, show
+from .interruption import is_interrupted, supervising_module
+from .runner import can_stand_in_for, print_debug_log, run_topologies
 
 _ROLE = "selfheal.cluster.converge"
 

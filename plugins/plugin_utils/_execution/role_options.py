@@ -11,9 +11,10 @@ from typing import Any
 
 from ansible.errors import AnsibleUndefinedVariable, AnsibleValueOmittedError
 from ansible.module_utils.datatag import native_type_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import loop_seconds
+
+from ...module_utils._config.values import duration_of
+from ...module_utils._model.errors import OptionError
+from .loop_supervisor import loop_seconds
 
 HOOKS = {
     "joined": "on_join",

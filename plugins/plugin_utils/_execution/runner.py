@@ -24,16 +24,13 @@ from typing import Any
 
 from ansible import constants as C
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.sharing import sharing
-from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, execute
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.signals import ending_threads
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.child_process import ChildProcess, Send
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interruption import supervising_runner
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.loop_supervisor import (
-    loop_seconds,
-    report_failure,
-    supervise_loop,
-)
+
+from ...module_utils._io.sharing import sharing
+from ...module_utils._module import Command, Request, execute
+from ...module_utils._reconcile.signals import ending_threads
+from .child_process import ChildProcess, Send
+from .interruption import supervising_runner
+from .loop_supervisor import loop_seconds, report_failure, supervise_loop
 
 _MAX_THREADS = 100
 """The most single runs at a time. Loops must all run at once."""
@@ -173,7 +170,7 @@ def _join(threads: Sequence[threading.Thread]) -> None:
 def _shared_watches(is_needed: bool) -> AbstractContextManager[None]:
     if not is_needed:
         return nullcontext()
-    from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import shared_watches
+    from ...module_utils._kubernetes.shared_watches import shared_watches
 
     return shared_watches()
 

@@ -9,27 +9,18 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DEFAULT_DRIVER
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.policy_options import (
-    POLICY_SPEC,
-    check_protect,
-    policy_of,
-    policy_warnings,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_taken, pause_of, watch_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks import OPTIONS
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import options_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_steps import next_step
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import FACTS_SPEC
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import (
-    PluginError,
-    checked,
-    plain,
-    source_from,
-)
+
+from ...module_utils._config.argument_spec import DEFAULT_DRIVER
+from ...module_utils._config.policy_options import POLICY_SPEC, check_protect, policy_of, policy_warnings
+from ...module_utils._config.topology import check_taken, pause_of, watch_of
+from ...module_utils._drivers.tasks import OPTIONS
+from ...module_utils._model.errors import ClusterError
+from ...module_utils._model.options import Topology
+from ...module_utils._rules.declared import DeclaredFacts, rules_of
+from ...module_utils._strategies.registry import options_of
+from .._inventory.cluster_file import FACTS_SPEC
+from .._inventory.source_options import PluginError, checked, plain, source_from
+from .task_file_steps import next_step
 
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
     "check_mode": {"type": "bool", "default": False},

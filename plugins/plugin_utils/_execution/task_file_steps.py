@@ -14,24 +14,20 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks import TaskDriver, Tasks, observation_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted, RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import (
-    check_rounds,
-    failing_on,
-    run_to_result,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import Earlier, RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.replay import Replay
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+from ...module_utils._drivers.tasks import TaskDriver, Tasks, observation_of
+from ...module_utils._model.errors import RoundAborted, RoundError
+from ...module_utils._model.nodes import Discovery, Node
+from ...module_utils._model.observation import Observation
+from ...module_utils._model.options import Topology
+from ...module_utils._model.plan import Action
+from ...module_utils._model.results import Returned
+from ...module_utils._reconcile.reconciler import Reconciler
+from ...module_utils._reconcile.runs import check_rounds, failing_on, run_to_result
+from ...module_utils._results.discovery_data import discovery_of
+from ...module_utils._results.record import Earlier, RunRecord
+from ...module_utils._rules.base import Rules
+from ...module_utils._state.replay import Replay
+from ...module_utils._state.topology_state import open_state
 
 DISCOVER, LIST, CONNECT, DISCONNECT = "discover", "list", "connect", "disconnect"
 END, FAIL = "end", "fail"

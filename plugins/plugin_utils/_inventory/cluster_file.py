@@ -16,15 +16,13 @@ from ansible.module_utils.datatag import native_type_name
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import (
-    DEFAULT_DRIVER,
-    TOPOLOGY_SPEC,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, watch_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import CALLS, check_known, check_own
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, secrets_in
+
+from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
+from ...module_utils._config.topology import fail_on_of, watch_of
+from ...module_utils._model.errors import OptionError
+from ...module_utils._model.options import CALLS, check_known, check_own
+from ...module_utils._strategies import registry as strategies
+from .source_options import PluginError, secrets_in
 
 FACTS_SPEC: dict[str, dict[str, Any]] = {
     key: {"type": "bool", "default": False} for key in ("reversible", "transitive")
@@ -130,8 +128,8 @@ def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     fail_on = known.get("fail_on") or ()
     fail_on_of([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASKS):
-        from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_taken
-        from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.tasks import OPTIONS
+        from ...module_utils._config.topology import check_taken
+        from ...module_utils._drivers.tasks import OPTIONS
 
         check_taken("tasks in the place of a driver", OPTIONS, known)
     elif any(options.get(key) for key in _OF_DRIVERS):
@@ -139,8 +137,8 @@ def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
 
 
 def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import check_taken
-    from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
+    from ...module_utils._config.topology import check_taken
+    from ...module_utils._drivers import registry as drivers
 
     driver = DEFAULT_DRIVER if options.get("driver") is None else known["driver"]
     if driver is not None:
@@ -175,7 +173,7 @@ def _check_keys(topology: str, prefix: str, given: Mapping[str, Any], known: Map
 
 def not_an_option(key: Any, known: Collection[str], prefix: str = "") -> str:
     """The message about an unknown key."""
-    from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import did_you_mean
+    from ...module_utils._model.suggestions import did_you_mean
 
     hint = did_you_mean(str(key), known, prefix)
     return f"{key}: is not an option" + (hint or f" (the options: {', '.join(sorted(known))})")

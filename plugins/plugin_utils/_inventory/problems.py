@@ -19,7 +19,8 @@ import yaml
 from ansible import constants, context
 from ansible.errors import AnsibleParserError
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
+
+from .source_options import PluginError
 
 _WITH_A_TABLE = frozenset(f"selfheal.cluster.{playbook}" for playbook in ("check", "converge", "status"))
 _MUST_FAIL = ("INVENTORY_ANY_UNPARSED_IS_FAILED", "INVENTORY_UNPARSED_IS_FAILED")

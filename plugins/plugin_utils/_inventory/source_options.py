@@ -11,12 +11,13 @@ from hashlib import sha256
 from typing import Any, Callable, Iterator, Mapping, TypeVar
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import DISCOVERY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import FAILED, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
+
+from ...module_utils._config.argument_spec import DISCOVERY_SPEC
+from ...module_utils._config.topology import source_of
+from ...module_utils._model.errors import ClusterError, OptionError
+from ...module_utils._model.nodes import FAILED, Discovery
+from ...module_utils._model.options import Source
+from ...module_utils._strategies.registry import discover
 
 Spec = Mapping[str, Mapping[str, Any]]
 T = TypeVar("T")
@@ -41,7 +42,7 @@ def checked(topology: str, spec: Spec, params: Mapping[str, Any]) -> dict[str, A
     given = plain(params)
     result = ArgumentSpecValidator(spec).validate(given)
     if result.error_messages:
-        from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import unknown_options
+        from ...module_utils._model.suggestions import unknown_options
 
         unknown = list(unknown_options(spec, given))
         hints = "".join(hint for _option, hint in unknown)
@@ -80,7 +81,7 @@ def plain(value: Any) -> Any:
 def masked(topology: str, problem: str, params: Mapping[str, Any], option: str = "") -> PluginError:
     """An error for the user, in which the secrets of ``params`` are masked."""
     # Only a failure needs it.
-    from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask
+    from ...module_utils._io.secrets import mask
 
     secrets = {str(value) for _path, value in secrets_in(DISCOVERY_SPEC, params) if value not in (None, "")}
     return PluginError(mask(f"topology {str(topology)!r}: {problem}", secrets), option)
@@ -120,7 +121,7 @@ def digest_of(topology: str, params: Mapping[str, Any]) -> str:
 
 def _api_server(config: Mapping[str, Any]) -> Any:
     """What a kubeconfig or the environment says of it; None if that is wrong, which the discovery reports."""
-    from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import target_of
+    from ...module_utils._kubernetes.auth import target_of
 
     try:
         return target_of(defaultdict(lambda: None, config))

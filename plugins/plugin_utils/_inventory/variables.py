@@ -15,9 +15,10 @@ from functools import cache, lru_cache
 from typing import Any
 
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import SLIP, edits, nearest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import FACTS_SPEC, TOPOLOGY_KEYS
+
+from ...module_utils._config.values import list_of
+from ...module_utils._model.suggestions import SLIP, edits, nearest
+from .cluster_file import FACTS_SPEC, TOPOLOGY_KEYS
 
 OWN = "topology_own_variables"
 
@@ -153,7 +154,7 @@ def _problem_of_topology(name: str) -> str | None:
 @cache
 def _nested_keys() -> Mapping[str, Collection[str]]:
     """Return the keys of each option that is a dictionary. This loads the options of all strategies and drivers."""
-    from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
+    from ...module_utils._config.argument_spec import TOPOLOGY_SPEC
 
     return {
         **{key: TOPOLOGY_SPEC[key]["options"] for key in ("policy", "config", "driver_config")},

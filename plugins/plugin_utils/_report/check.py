@@ -9,18 +9,12 @@ import json
 from collections.abc import Collection, Sequence
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import STATE_UNKNOWN, Verdict
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, by_name
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import TableLine, nodes_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import (
-    BAD,
-    GOOD,
-    WARN,
-    sentence_of,
-    status_of,
-)
+from ...module_utils._io.text import printable
+from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
+from .markup import clipped
+from .reading import TopologyReading, by_name
+from .table import TableLine, nodes_of
+from .words import BAD, GOOD, WARN, sentence_of, status_of
 
 OK, NOT_WHOLE, UNTOLD = 0, 2, 4
 """The exit codes, which are Ansible's own: 2 for failed hosts, 4 for unreachable ones, and 4 wins."""

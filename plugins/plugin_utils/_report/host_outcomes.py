@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.inert import inert
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import OK, UNTOLD, code_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, by_name, reading
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import RUN_FAILED, status_of
+from .._inventory.inert import inert
+from .check import OK, UNTOLD, code_of
+from .reading import TopologyReading, by_name, reading
+from .words import RUN_FAILED, status_of
 
 
 def readings_of(hosts: Iterable[str], hostvars: Any) -> list[TopologyReading]:

@@ -8,16 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import mesh_drawing as graph
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
-    BOTH,
-    NONE,
-    ONE_END,
-    UNKNOWN,
-    TopologyReading,
-)
 from markupsafe import Markup
+
+from . import mesh_drawing as graph
+from .markup import element
+from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyReading
 
 _LINKS = {
     BOTH: "linked",

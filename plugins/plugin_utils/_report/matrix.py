@@ -8,16 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import groupby
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.mesh_drawing import colour, description
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
-    BOTH,
-    NONE,
-    ONE_END,
-    UNKNOWN,
-    TopologyReading,
-)
 from markupsafe import Markup
+
+from .markup import element
+from .mesh_drawing import colour, description
+from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyReading
 
 MOST_NODES = 1000
 _MOST_RUNS = 40_000

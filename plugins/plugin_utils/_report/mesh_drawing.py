@@ -8,16 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import combinations
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import DISC, Layout, Point, layout
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
-    BOTH,
-    NONE,
-    ONE_END,
-    TopologyReading,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import count
 from markupsafe import Markup
+
+from .layout import DISC, Layout, Point, layout
+from .markup import element
+from .reading import BOTH, NONE, ONE_END, TopologyReading
+from .words import count
 
 MOST_NODES = 40
 """With more than these, the matrix is clearer."""

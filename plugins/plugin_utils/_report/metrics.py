@@ -10,12 +10,8 @@ from collections.abc import Iterator, Sequence
 from time import strptime
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
-    ActionRow,
-    TopologyReading,
-    by_name,
-)
+from ...module_utils._model.reasons import VERDICTS
+from .reading import ActionRow, TopologyReading, by_name
 
 _PREFIX = "selfheal_cluster_"
 _STATUSES = ("complete", "partial", "failed")

@@ -8,16 +8,12 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_explanation import unknown
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
-    StoryRow,
-    TopologyReading,
-    by_name,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import TableLine
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import BAD, GOOD, WARN
+from ...module_utils._io.text import printable
+from ...module_utils._results.node_explanation import unknown
+from .markup import clipped
+from .reading import StoryRow, TopologyReading, by_name
+from .table import TableLine
+from .words import BAD, GOOD, WARN
 
 _LONGEST = 500
 _LABEL = 11

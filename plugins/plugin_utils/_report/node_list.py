@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import mesh_drawing as graph
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped, readable
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import ONE_END, TopologyReading
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import count
+from ...module_utils._model.reasons import Reason
+from . import mesh_drawing as graph
+from .markup import clipped, readable
+from .reading import ONE_END, TopologyReading
+from .words import count
 
 _MOST_LISTED = 14
 """Islands of more nodes are folded, and those of their nodes that have a remark are listed."""

@@ -10,21 +10,14 @@ from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 from urllib.parse import quote
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Verdict
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading, by_name
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.section import section
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.templates import rendered
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import (
-    BAD,
-    GOOD,
-    NOTICE,
-    STATUSES,
-    WARN,
-    Status,
-    status_of,
-)
 from markupsafe import Markup
+
+from ...module_utils._model.reasons import Verdict
+from .reading import TopologyReading, by_name
+from .section import section
+from .style import STYLE, STYLE_HASH
+from .templates import rendered
+from .words import BAD, GOOD, NOTICE, STATUSES, WARN, Status, status_of
 
 _POLICY = f"default-src 'none'; style-src '{STYLE_HASH}'; img-src data:; base-uri 'none'; form-action 'none'"
 _ICON_COLOURS = {BAD: "#c62836", WARN: "#c78a1b", NOTICE: "#2f74bd", GOOD: "#23925a"}

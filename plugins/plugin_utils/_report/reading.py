@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import natural
+from ...module_utils._results.causes import natural
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
 

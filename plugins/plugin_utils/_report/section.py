@@ -8,24 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import mesh_drawing as graph
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.legend import LegendItem, legend
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.matrix import matrix
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.node_list import NodeGroup, node_groups
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
-    ActionRow,
-    EventRow,
-    TopologyReading,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import (
-    Status,
-    because,
-    count,
-    sentence_of,
-    status_of,
-)
 from markupsafe import Markup
+
+from . import mesh_drawing as graph
+from .legend import LegendItem, legend
+from .markup import clipped
+from .matrix import matrix
+from .node_list import NodeGroup, node_groups
+from .reading import ActionRow, EventRow, TopologyReading
+from .words import Status, because, count, sentence_of, status_of
 
 _MOST_ROWS = 100
 _MOST_EVENTS = 50

@@ -9,16 +9,12 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason, Verdict
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped, readable
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import (
-    ActionRow,
-    TopologyReading,
-    by_name,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import GOOD, because, status_of
+from ...module_utils._io.text import printable
+from ...module_utils._model.reasons import Reason, Verdict
+from ...module_utils._results.causes import causes, few
+from .markup import clipped, readable
+from .reading import ActionRow, TopologyReading, by_name
+from .words import GOOD, because, status_of
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
 _NUMBERS = range(2, 6)

@@ -10,9 +10,10 @@ from collections.abc import Callable
 from functools import cache
 from pathlib import Path
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import clipped, readable, visible
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
+
+from .markup import clipped, readable, visible
 
 _DIRECTORY = Path(__file__).parents[3] / "roles" / "report" / "templates"
 _INDENTATION = re.compile(r"^ +", re.MULTILINE)

@@ -14,22 +14,15 @@ from ansible import constants as C
 from ansible.errors import AnsibleActionFail
 from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
-    check_lines,
-    document,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.node_explanation import stories
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import TableLine, diagrams, table
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import (
-    BAD,
-    GOOD,
-    NOTICE,
-    WARN,
-)
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.writing import path_of, write_files
+
+from ...module_utils._results.events import utc_now
+from .check import check_lines, document
+from .files import ReportFile
+from .node_explanation import stories
+from .reading import TopologyReading
+from .table import TableLine, diagrams, table
+from .words import BAD, GOOD, NOTICE, WARN
+from .writing import path_of, write_files
 
 _COLOURS = {BAD: "COLOR_ERROR", WARN: "COLOR_WARN", NOTICE: "COLOR_CHANGED", GOOD: "COLOR_OK"}
 _COLUMNS_OF_A_PIPE = 79

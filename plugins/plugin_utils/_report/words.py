@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Sized
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import STATE_UNKNOWN, Reason, Verdict
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading
+from ...module_utils._model.reasons import STATE_UNKNOWN, Reason, Verdict
+from ...module_utils._results.causes import causes
+from .reading import TopologyReading
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
 _MOST_CAUSES = 3

@@ -12,12 +12,13 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import utc_now
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import metrics, page
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import TopologyReading
+
+from ...module_utils._config.values import duration_of
+from ...module_utils._model.errors import OptionError
+from ...module_utils._results.events import utc_now
+from . import metrics, page
+from .files import ReportFile
+from .reading import TopologyReading
 
 FILES_SPEC = {
     "page": {"type": "path"},

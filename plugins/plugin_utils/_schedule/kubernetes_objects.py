@@ -12,14 +12,15 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import AUTO, watch_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import list_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import RESOURCES, is_label
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import check_keys, check_name
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError, secrets_in
+
+from ...module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ...module_utils._config.topology import AUTO, watch_of
+from ...module_utils._config.values import list_of
+from ...module_utils._kubernetes.resources import RESOURCES, is_label
+from ...module_utils._model.errors import OptionError
+from ...module_utils._strategies import registry as strategies
+from .._inventory.cluster_file import check_keys, check_name
+from .._inventory.source_options import PluginError, secrets_in
 
 Roles = dict[str, list[dict[str, list[str]]]]
 

@@ -12,9 +12,9 @@ from __future__ import annotations
 import asyncio
 from typing import Awaitable, Callable, Iterable, TypeVar
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Outcome
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ..._model.outcomes import Outcome
+from ..._model.plan import Action
+from ..base import Report
 
 T = TypeVar("T")
 

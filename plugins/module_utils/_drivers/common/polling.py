@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from typing import Awaitable, Callable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
+from ..._model.observation import Observation
 
 _POLL = 0.1
 SETTLE = 15.0

@@ -8,9 +8,9 @@ from __future__ import annotations
 import ssl
 from typing import Any, Mapping, NoReturn, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, Spec
+from ..._erldist.tls_session import Tls
+from ..._model.errors import OptionError
+from ..._model.options import Option, Spec
 
 TLS_SPEC: Spec = {
     "ca_cert": {"type": "path"},

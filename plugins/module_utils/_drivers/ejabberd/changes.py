@@ -12,9 +12,16 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Problems, Report, report_problems
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic, finished
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+from ..._erldist.calls import RemoteCall
+from ..._erldist.errors import BadRpc, CallTimeout, ConnectionLost
+from ..._erldist.terms import Atom
+from ..._model.errors import UnreachableError
+from ..._model.nodes import Node
+from ..._model.observation import Observation, View
+from ..._model.plan import Action
+from ..base import Problems, Report, report_problems
+from ..common.atomic import atomic, finished
+from ..common.beam.forms import (
     EMPTY,
     atom,
     block,
@@ -28,28 +35,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     tuple_of,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import (
-    BeamMembers,
-    watch_removal,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import (
-    IS_LOADED,
-    KNOWN,
-    RUNNING,
-    TABLES_WITH_RECORDS,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
-    BadRpc,
-    CallTimeout,
-    ConnectionLost,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ..common.beam.members import BeamMembers, watch_removal
+from ..common.polling import until
+from .view import IS_LOADED, KNOWN, RUNNING, TABLES_WITH_RECORDS
 
 _JOIN = 120.0
 """Seconds for a node to copy the whole database; an empty one took 1.2."""

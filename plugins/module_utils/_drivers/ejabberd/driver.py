@@ -10,20 +10,16 @@ from __future__ import annotations
 
 from typing import Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import (
-    BEAM,
-    BeamDriver,
-    check_source,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.changes import Joiner, Leaver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.ejabberd.view import EjabberdQuery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
+from ..._model.nodes import Node
+from ..._model.options import DriverOptions, Topology
+from ..._model.plan import PRUNE, Stage
+from ..._rules.links.joins_alone import JoinsAlone
+from ..base import Report
+from ..common.beam.driver import BEAM, BeamDriver, check_source
+from ..common.beam.members import BeamMembers
+from ..common.beam.opener import Opener
+from .changes import Joiner, Leaver
+from .view import EjabberdQuery
 
 OPTIONS = DriverOptions(BEAM, erlang_names=True, policy=("accept_loss",), check_source=check_source)
 

@@ -7,7 +7,12 @@ from __future__ import annotations
 
 from typing import Any, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+from ..._erldist.calls import CallResult
+from ..._erldist.connection import NodeConnection
+from ..._erldist.terms import names_in
+from ..._model.errors import UnreachableError
+from ..._model.observation import View
+from ..common.beam.forms import (
     Form,
     atom,
     call,
@@ -21,12 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     tuple_of,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery, returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from ..common.beam.query import ViewQuery, returned
 
 _NOT_RUNNING = "not_running"
 _TABLE = variable("Table")

@@ -10,29 +10,19 @@ from __future__ import annotations
 
 from typing import Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import (
-    BEAM,
-    BeamDriver,
-    check_source,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.connector import ErlangConnector
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import own_mfa
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.pruner import ErlangPruner
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    CALLS,
-    FENCE,
-    DriverOptions,
-    Option,
-    Topology,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+from ..._model.nodes import Node
+from ..._model.options import CALLS, FENCE, DriverOptions, Option, Topology
+from ..._model.plan import PRUNE, Stage
+from ..._rules.base import Rules
+from ..._rules.links.exclusive import Exclusive
+from ..._rules.links.pairwise import Pairwise
+from ..._rules.links.transitive import Transitive
+from ..base import Report
+from ..common.beam.driver import BEAM, BeamDriver, check_source
+from .connector import ErlangConnector
+from .members import ErlangMembers
+from .mfa import own_mfa
+from .pruner import ErlangPruner
 
 OPTIONS = DriverOptions(
     {**BEAM, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},

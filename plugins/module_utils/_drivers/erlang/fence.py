@@ -18,7 +18,13 @@ import hashlib
 import hmac
 from typing import Any, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+from ..._erldist.calls import RemoteCall
+from ..._erldist.connection import NodeConnection
+from ..._erldist.errors import CookieRejected
+from ..._erldist.terms import Atom
+from ..._model.nodes import Node
+from ..._model.options import Topology
+from ..common.beam.forms import (
     EMPTY,
     atom,
     block,
@@ -35,13 +41,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     unless_it_fails,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import CookieRejected
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ..common.beam.opener import Opener
 
 _PURPOSE = b"selfheal.cluster fence of "
 _NOT_FENCED = "not_fenced"

@@ -9,21 +9,21 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery, returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fence import FencedOpener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import Mfa
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import table_call, table_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import State, StateQuery, view_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ..._erldist.calls import CallResult
+from ..._erldist.connection import NodeConnection
+from ..._erldist.errors import BadRpc
+from ..._erldist.terms import names_in
+from ..._model.errors import UnreachableError
+from ..._model.member_table import TableReport
+from ..._model.observation import View
+from ..._model.options import Topology
+from ..common.beam.members import BeamMembers
+from ..common.beam.opener import Opener
+from ..common.beam.query import ViewQuery, returned
+from .fence import FencedOpener
+from .mfa import Mfa
+from .table_probe import table_call, table_in
+from .view import State, StateQuery, view_of
 
 _SERVER_TIMEOUT = 2.0
 """Seconds for a member's ``global`` or RabbitMQ to respond. After that the member is read without that server, and

@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, TermError, charlist
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ..._erldist.calls import RemoteCall
+from ..._erldist.errors import BadRpc
+from ..._erldist.terms import Atom, TermError, charlist
+from ..._model.errors import OptionError
 
 
 @dataclass(frozen=True)

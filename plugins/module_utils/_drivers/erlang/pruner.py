@@ -15,26 +15,20 @@ import asyncio
 from functools import partial
 from typing import Iterable, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Problems, Report, report_problems
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import (
-    STAYS_OUT,
-    watch_removal,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.fence import (
-    FencedOpener,
-    needs_leave_call,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.members import ErlangMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import Mfa
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, ExportFun
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import missing_inside_islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ..._erldist.calls import RemoteCall
+from ..._erldist.errors import BadRpc
+from ..._erldist.terms import Atom, ExportFun
+from ..._model.errors import UnreachableError
+from ..._model.graph import missing_inside_islands
+from ..._model.nodes import Node
+from ..._model.plan import Action
+from ..base import Problems, Report, report_problems
+from ..common.atomic import atomic
+from ..common.beam.members import STAYS_OUT, watch_removal
+from ..common.polling import until
+from .fence import FencedOpener, needs_leave_call
+from .members import ErlangMembers
+from .mfa import Mfa
 
 _STEADY = 10.0
 """Seconds for a mesh to become steady; after that the prune is given up."""

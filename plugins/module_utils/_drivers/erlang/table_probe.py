@@ -12,7 +12,10 @@ from __future__ import annotations
 
 from typing import Any, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+from ..._erldist.calls import RemoteCall
+from ..._erldist.terms import names_in
+from ..._model.member_table import MNESIA, RABBITMQ, TableReport
+from ..common.beam.forms import (
     EMPTY,
     atom,
     call,
@@ -26,9 +29,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     unless_it_fails,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MNESIA, RABBITMQ, TableReport
 
 _UNDEFINED = atom("undefined")
 _SHARED = "mnesia"

@@ -7,7 +7,13 @@ from __future__ import annotations
 
 from typing import Any, Collection, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import (
+from ..._erldist.calls import RemoteCall
+from ..._erldist.terms import Atom, names_in
+from ..._model.errors import UnreachableError
+from ..._model.member_table import TableReport
+from ..._model.observation import View
+from ..._model.policy import REJOINED_LATELY
+from ..common.beam.forms import (
     EMPTY,
     Form,
     atom,
@@ -22,13 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     tuple_of,
     variable,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import MAY_HAVE_TABLE
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import REJOINED_LATELY
+from .table_probe import MAY_HAVE_TABLE
 
 _LONG_AGO = 10**9
 

@@ -18,7 +18,7 @@ import shutil
 import time
 from typing import NamedTuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import Gateway
+from .gateway import Gateway
 
 _DIGEST = 32
 _OTHER = re.compile(r"[^A-Za-z0-9_.-]+")

@@ -9,27 +9,15 @@ import asyncio
 import contextlib
 from typing import Awaitable, Callable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import (
-    NOT_FOUND,
-    UNAVAILABLE,
-    Gateway,
-    NotConnected,
-    Refused,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.members import EtcdMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import Listed, list_in, status_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import start_advice, start_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
-    Done,
-    Failed,
-    Outcome,
-    Pending,
-    Unknown,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ..._model.errors import UnreachableError
+from ..._model.nodes import Node
+from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from ..._model.plan import Action
+from ..common.polling import until
+from .gateway import NOT_FOUND, UNAVAILABLE, Gateway, NotConnected, Refused
+from .members import EtcdMembers
+from .replies import Listed, list_in, status_in
+from .table_builder import start_advice, start_of
 
 _UNHEALTHY_TIMEOUT = 8.0
 """Seconds in which etcd may call its cluster unhealthy: members have to be connected for 5 s before a change."""

@@ -11,35 +11,23 @@ import re
 from functools import partial
 from typing import Callable, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Phase, Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import changed
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import TLS
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.backup import Backup, save
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.changes import (
-    add,
-    promote,
-    remove,
-    transfer_leadership,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import ANSWER, CONNECTION, Refused
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.members import EtcdMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import Listed
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MemberTable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    DriverOptions,
-    Option,
-    Topology,
-    count,
-    port,
-    seconds,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Outcome, Pending
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ..._model.errors import OptionError, UnreachableError
+from ..._model.member_table import MemberTable
+from ..._model.nodes import Node
+from ..._model.observation import Observation
+from ..._model.options import DriverOptions, Option, Topology, count, port, seconds
+from ..._model.outcomes import Failed, Outcome, Pending
+from ..._model.plan import PRUNE, Action, Stage
+from ..._rules.tables.voting import Table
+from ..base import Driver, Phase, Report
+from ..common.atomic import changed
+from ..common.polling import settled
+from ..common.tls_config import TLS
+from .backup import Backup, save
+from .changes import add, promote, remove, transfer_leadership
+from .gateway import ANSWER, CONNECTION, Refused
+from .members import EtcdMembers
+from .replies import Listed
 
 _ID = re.compile(r"[0-9A-Fa-f]{1,16}")
 _POLL = 0.5

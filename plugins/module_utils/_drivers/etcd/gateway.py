@@ -14,11 +14,11 @@ import ssl
 from dataclasses import dataclass
 from typing import Any, Callable, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, before
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, UnreachableError
+from ..._erldist.tls_session import Tls
+from ..._io.net import DeadlinePassed, before
+from ..._io.text import one_line
+from ..._io.threads import to_thread
+from ..._model.errors import ClusterError, UnreachableError
 
 CONNECTION, ANSWER = "connection", "answer"
 """The phases of a request."""

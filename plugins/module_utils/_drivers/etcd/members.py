@@ -8,24 +8,16 @@ from __future__ import annotations
 import asyncio
 from typing import Collection, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.gateway import (
-    UNAVAILABLE,
-    Access,
-    Gateway,
-    NoAnswer,
-    NotConnected,
-    Refused,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import (
-    Alarm,
-    Listed,
-    alarms_in,
-    connected_in,
-    list_in,
-    status_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import (
+from ..._io.net import addresses_of
+from ..._model.errors import UnreachableError
+from ..._model.member_table import DEAD, UNSTARTED, MemberTable
+from ..._model.nodes import TERMINATING, Node
+from ..._model.observation import Observation, Unreachable, View
+from ..._model.options import Topology
+from ..common.tls_config import tls_of
+from .gateway import UNAVAILABLE, Access, Gateway, NoAnswer, NotConnected, Refused
+from .replies import Alarm, Listed, alarms_in, connected_in, list_in, status_in
+from .table_builder import (
     ClusterSnapshot,
     MemberStatus,
     is_foreign,
@@ -35,12 +27,6 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.tab
     peer_url_of,
     table_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import addresses_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, UNSTARTED, MemberTable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import TERMINATING, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
 
 _POLL = 0.25
 _COMMIT = 1.5

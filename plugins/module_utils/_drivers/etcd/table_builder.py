@@ -12,22 +12,9 @@ from __future__ import annotations
 from collections import Counter
 from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import (
-    Alarm,
-    Listed,
-    Status,
-    host_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
-    DEAD,
-    ETCD,
-    RUNS,
-    SILENT,
-    UNSTARTED,
-    Entry,
-    MemberTable,
-)
+from ..._model.addresses import canonical
+from ..._model.member_table import DEAD, ETCD, RUNS, SILENT, UNSTARTED, Entry, MemberTable
+from .replies import Alarm, Listed, Status, host_of
 
 _TRIED = ("3.4.", "3.5.")
 

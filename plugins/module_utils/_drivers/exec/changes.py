@@ -11,14 +11,14 @@ from __future__ import annotations
 
 from typing import Collection, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report, report_problems
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import finished
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until, until_it_lasts
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.commands import Template
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import POLL, ExecMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
+from ..._model.nodes import Node
+from ..._model.observation import View
+from ..._model.plan import PRUNE, Action
+from ..base import Report, report_problems
+from ..common.atomic import finished
+from ..common.polling import until, until_it_lasts
+from .commands import Template
+from .members import POLL, ExecMembers
 
 _LISTED = 5.0
 """Seconds within which an observer has to list the node that it connected."""

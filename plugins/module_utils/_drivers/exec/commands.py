@@ -12,7 +12,7 @@ import string
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional, Sequence, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
+from ..._model.errors import OptionError, UnreachableError
 
 OBSERVER = ("observer", "observer_address")
 OBSERVER_AND_NODE = (*OBSERVER, "node", "node_address")

@@ -7,32 +7,17 @@ from __future__ import annotations
 
 from typing import Callable, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Phase, Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.changes import ExecConnector, ExecPruner
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.commands import (
-    OBSERVER_AND_NODE,
-    template_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.members import (
-    COMMAND,
-    OUTPUT,
-    POLL,
-    ExecMembers,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    CALLS,
-    DriverOptions,
-    Option,
-    Topology,
-    count,
-    seconds,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+from ..._model.nodes import Node
+from ..._model.observation import Observation
+from ..._model.options import CALLS, DriverOptions, Option, Topology, count, seconds
+from ..._model.plan import PRUNE, Stage
+from ..._rules.links.pairwise import Pairwise
+from ..._rules.links.transitive import Transitive
+from ..base import Driver, Phase, Report
+from ..common.polling import settled
+from .changes import ExecConnector, ExecPruner
+from .commands import OBSERVER_AND_NODE, template_of
+from .members import COMMAND, OUTPUT, POLL, ExecMembers
 
 OPTIONS = DriverOptions(
     {

@@ -13,20 +13,16 @@ import ipaddress
 from functools import partial
 from typing import Awaitable, Callable, Iterable, Mapping, Optional, Sequence, TypeVar
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, most_undesired
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic, side_by_side
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import process
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.commands import (
-    OBSERVER,
-    Template,
-    template_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import ListedNames, reader_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Action
+from ..._model.errors import UnreachableError
+from ..._model.nodes import Node
+from ..._model.observation import Observation, Unreachable, View
+from ..._model.options import Topology
+from ..._model.plan import Action
+from ..base import NOT_ASKED, most_undesired
+from ..common.atomic import atomic, side_by_side
+from . import process
+from .commands import OBSERVER, Template, template_of
+from .output import ListedNames, reader_of
 
 COMMAND, OUTPUT = "command", "output"
 """The phases in which reading a member can fail before its names are compared."""

@@ -11,13 +11,9 @@ import traceback
 from dataclasses import dataclass
 from typing import Any, Callable, Iterable, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import printable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    MissingLibraryError,
-    OptionError,
-    UnreachableError,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_name
+from ..._io.text import printable
+from ..._model.errors import MissingLibraryError, OptionError, UnreachableError
+from ..._model.names import check_name
 
 
 @dataclass(frozen=True)

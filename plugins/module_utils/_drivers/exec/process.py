@@ -12,8 +12,8 @@ import signal
 import subprocess
 from typing import Optional, Sequence, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import in_one_line
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ..._model.errors import UnreachableError
+from .output import in_one_line
 
 MOST_OUTPUT = 4 << 20
 """Bytes; about 15,000 members as Serf prints them in JSON."""

@@ -9,44 +9,20 @@ from dataclasses import replace
 from functools import partial
 from typing import AbstractSet, Callable, Collection, Optional, Union, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
-    at_risk_call,
-    at_risk_in,
-    replica_status_call,
-    replica_status_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.joining import (
-    forget_emptied_call,
-    join_call,
-    join_problem,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.leaving import (
-    forget_call,
-    forget_problem,
-    lost_problem,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replicas import (
-    add_replicas_call,
-    clear_pending_replicas_call,
-    remove_replicas_call,
-    remove_replicas_problem,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import KHEPRI, RabbitView
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import is_undecided
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table_builder import Views, emptied
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import (
-    Done,
-    Failed,
-    Outcome,
-    Pending,
-    Unknown,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
+from ..._erldist.errors import BadRpc
+from ..._model.errors import UnreachableError
+from ..._model.nodes import Node
+from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from ..._model.plan import PRUNE, Action
+from ..common.beam.members import BeamMembers
+from ..common.polling import until
+from .cluster_queries import at_risk_call, at_risk_in, replica_status_call, replica_status_in
+from .joining import forget_emptied_call, join_call, join_problem
+from .leaving import forget_call, forget_problem, lost_problem
+from .replicas import add_replicas_call, clear_pending_replicas_call, remove_replicas_call, remove_replicas_problem
+from .replies import KHEPRI, RabbitView
+from .script_parts import is_undecided
+from .table_builder import Views, emptied
 
 _Problem = Union[Failed, Unknown]
 _CHANGE = 300.0

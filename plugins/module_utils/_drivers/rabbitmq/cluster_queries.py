@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import Any, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import ReplicaStatus, text_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, charlist, names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ..._erldist.calls import RemoteCall
+from ..._erldist.terms import Atom, charlist, names_in
+from ..._model.errors import UnreachableError
+from ..common.beam.forms import script
+from .replies import ReplicaStatus, text_in
 
 GONE = "gone"
 # erl_epmd:port_please says the same of an epmd that has no such node and of one that does not answer (OTP 25 to 29).

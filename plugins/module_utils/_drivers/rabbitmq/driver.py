@@ -11,23 +11,19 @@ from __future__ import annotations
 from functools import partial
 from typing import Callable, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Report
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import changed
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.driver import (
-    BEAM,
-    BeamDriver,
-    check_source,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.observe import ClusterObserver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import RabbitQuery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DriverOptions, Option, Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import HoldsData
+from ..._model.nodes import Node
+from ..._model.observation import Observation
+from ..._model.options import DriverOptions, Option, Topology
+from ..._model.plan import Stage
+from ..._rules.tables.holds_data import HoldsData
+from ..base import Report
+from ..common.atomic import changed
+from ..common.beam.driver import BEAM, BeamDriver, check_source
+from ..common.beam.members import BeamMembers
+from ..common.beam.opener import Opener
+from .changes import Changes
+from .observe import ClusterObserver
+from .view import RabbitQuery
 
 OPTIONS = DriverOptions(
     {**BEAM, "grow": Option("bool", default=False)},

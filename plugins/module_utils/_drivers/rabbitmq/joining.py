@@ -10,18 +10,12 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import boolean
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import (
-    CALLS,
-    DISCONNECT_CLIENTS,
-    UNDER_LOCK,
-    atoms,
-    refused,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import DATA
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
+from ..._erldist.calls import RemoteCall
+from ..._erldist.terms import Atom
+from ..common.beam.forms import script
+from .cluster_queries import boolean
+from .script_parts import CALLS, DISCONNECT_CLIENTS, UNDER_LOCK, atoms, refused
+from .view import DATA
 
 # Clients are shut out first, or a message that was confirmed meanwhile would be deleted.
 _JOIN = f"""

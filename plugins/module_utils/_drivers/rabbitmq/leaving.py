@@ -10,23 +10,11 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
-    LOST,
-    at_risk_in,
-    boolean,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import (
-    CALLS,
-    DISCONNECT_CLIENTS,
-    UNDER_LOCK,
-    UNTIL,
-    atoms,
-    atoms_in,
-    refused,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
+from ..._erldist.calls import RemoteCall
+from ..._erldist.terms import Atom
+from ..common.beam.forms import script
+from .cluster_queries import LOST, at_risk_in, boolean
+from .script_parts import CALLS, DISCONNECT_CLIENTS, UNDER_LOCK, UNTIL, atoms, atoms_in, refused
 
 # On 3.10 a stream cannot give up the copy of a node that is dead. A new copy of a stream is listed long before it has
 # all data, and a stream's list changes some time after its copies. A reset tells the others that the node leaves,

@@ -9,38 +9,18 @@ import asyncio
 from dataclasses import replace
 from typing import Mapping, Sequence, cast
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
-    GONE,
-    at_risk_call,
-    at_risk_in,
-    is_gone_call,
-    replica_status_call,
-    replica_status_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
-    NO_QUEUES,
-    RabbitView,
-    ReplicaStatus,
-    definitions_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table_builder import (
-    Departing,
-    Views,
-    emptied,
-    main_of,
-    table_of,
-    with_losses,
-    without_links,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.view import DEFINITIONS
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import HANDSHAKE, PORT, BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import DeadlinePassed, addresses_of, dial
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError, UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ..._erldist.errors import HANDSHAKE, PORT, BadRpc
+from ..._io.net import DeadlinePassed, addresses_of, dial
+from ..._model.errors import PortForwardError, UnreachableError
+from ..._model.nodes import Node
+from ..._model.observation import Observation, Unreachable
+from ..._model.options import Topology
+from ..common.beam.forms import script
+from ..common.beam.members import BeamMembers
+from .cluster_queries import GONE, at_risk_call, at_risk_in, is_gone_call, replica_status_call, replica_status_in
+from .replies import NO_QUEUES, RabbitView, ReplicaStatus, definitions_in
+from .table_builder import Departing, Views, emptied, main_of, table_of, with_losses, without_links
+from .view import DEFINITIONS
 
 _WITNESSES = 2
 _HOST = 2.0

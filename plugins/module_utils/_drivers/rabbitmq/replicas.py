@@ -13,20 +13,11 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
-    PENDING_REPLICAS,
-    boolean,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import (
-    CALLS,
-    UNDER_LOCK,
-    UNTIL,
-    atoms,
-    refused,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
+from ..._erldist.calls import RemoteCall
+from ..._erldist.terms import Atom
+from ..common.beam.forms import script
+from .cluster_queries import PENDING_REPLICAS, boolean
+from .script_parts import CALLS, UNDER_LOCK, UNTIL, atoms, refused
 
 _CHANGES = f"""
     {UNTIL}

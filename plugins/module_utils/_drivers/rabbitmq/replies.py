@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Any, Mapping, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import names_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ, TableReport
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from ..._erldist.terms import names_in
+from ..._model.errors import UnreachableError
+from ..._model.member_table import RABBITMQ, TableReport
+from ..._model.observation import View
 
 MNESIA, KHEPRI = "mnesia", "khepri"
 _STOPPED, _UNKNOWN, _JOINED = "stopped", "unknown", "joined"

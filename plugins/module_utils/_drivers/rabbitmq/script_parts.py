@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Iterable
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
+from ..._erldist.terms import Atom
 
 CALLS = """
     Newer = erlang:function_exported(rabbit_db_cluster, join, 2),

@@ -11,20 +11,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Collection, Iterable, Mapping, NamedTuple, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
-    NO_QUEUES,
-    RabbitView,
-    ReplicaStatus,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
-    DEAD,
-    RABBITMQ,
-    RUNS,
-    SILENT,
-    Entry,
-    MemberTable,
-    quorum_of,
-)
+from ..._model.member_table import DEAD, RABBITMQ, RUNS, SILENT, Entry, MemberTable, quorum_of
+from .replies import NO_QUEUES, RabbitView, ReplicaStatus
 
 Views = Mapping[str, RabbitView]
 

@@ -12,24 +12,15 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.forms import script
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery, returned
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
-    replica_status_call,
-    replica_status_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
-    NO_QUEUES,
-    RabbitView,
-    ReplicaStatus,
-    view_in,
-    with_own,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
+from ..._erldist.calls import CallResult
+from ..._erldist.connection import NodeConnection
+from ..._erldist.errors import BadRpc
+from ..._erldist.terms import Atom
+from ..._model.errors import UnreachableError
+from ..common.beam.forms import script
+from ..common.beam.query import ViewQuery, returned
+from .cluster_queries import replica_status_call, replica_status_in
+from .replies import NO_QUEUES, RabbitView, ReplicaStatus, view_in, with_own
 
 _PARTITIONS = 2000
 """Milliseconds for RabbitMQ's monitor to answer."""

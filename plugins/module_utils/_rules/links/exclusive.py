@@ -8,17 +8,13 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import cover, missing_links
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import REJOINED_LATELY, minutes
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, busy, refused
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import (
-    MeshIsland,
-    Transitive,
-    merges,
-)
+from ..._model.graph import cover, missing_links
+from ..._model.observation import Observation, View
+from ..._model.plan import CONNECT, Action
+from ..._model.policy import REJOINED_LATELY, minutes
+from ..._model.reasons import Reason
+from ..base import Obstacle, busy, refused
+from .transitive import MeshIsland, Transitive, merges
 
 
 class Exclusive(Transitive):

@@ -12,12 +12,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Iterator, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import cover, islands, missing_links
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import TERMINATING, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import DISAGREE, Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, Rules, last_copy, refused
+from ..._model.graph import cover, islands, missing_links
+from ..._model.nodes import TERMINATING, Discovery
+from ..._model.observation import DISAGREE, Observation
+from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
+from ..._model.reasons import Reason
+from ..base import Obstacle, Rules, last_copy, refused
 
 Part = Sequence[str]
 

@@ -9,11 +9,11 @@ from functools import partial
 from itertools import repeat
 from typing import Iterable, Iterator, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules, refused
+from ..._model.nodes import Discovery
+from ..._model.observation import Observation, View
+from ..._model.plan import CONNECT, Action
+from ..._model.reasons import Reason
+from ..base import Rules, refused
 
 NOBODY_ANSWERS = "no member answers that could connect it"
 

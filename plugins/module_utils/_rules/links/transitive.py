@@ -7,17 +7,13 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.graph import islands
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules, refused
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import (
-    NOBODY_ANSWERS,
-    pairs,
-    reach_out,
-)
+from ..._model.graph import islands
+from ..._model.nodes import Discovery
+from ..._model.observation import Observation, View
+from ..._model.plan import CONNECT, Action
+from ..._model.reasons import Reason
+from ..base import Rules, refused
+from .pairwise import NOBODY_ANSWERS, pairs, reach_out
 
 
 class Transitive(Rules):

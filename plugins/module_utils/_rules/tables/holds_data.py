@@ -12,18 +12,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Iterator, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import (
-    Obstacle,
-    last_copy,
-    may_be_lost,
-    refused,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table, asked
+from ..._model.nodes import COMPLETE, Discovery
+from ..._model.observation import Observation
+from ..._model.plan import CONNECT, Action
+from ..._model.reasons import Reason
+from ..base import Obstacle, last_copy, may_be_lost, refused
+from ..links.joins_alone import JoinsAlone
+from .voting import Table, asked
 
 _JOINS = JoinsAlone(reversible=False)
 

@@ -13,20 +13,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import AbstractSet, ClassVar, Iterator, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
-    DEAD,
-    RUNS,
-    SILENT,
-    UNSTARTED,
-    Entry,
-    MemberTable,
-    quorum_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Stage
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, Rules, refused
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Entry, MemberTable, quorum_of
+from ..._model.nodes import Discovery
+from ..._model.observation import Observation
+from ..._model.plan import CONNECT, PRUNE, REFUSE, Action, Stage
+from ..._model.reasons import Reason
+from ..base import Obstacle, Rules, refused
 
 _CANNOT_MAKE_IT = frozenset({RUNS, DEAD})
 """The states of a member that has nothing to pass on."""

@@ -21,11 +21,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    DiscoveryError,
-    MissingLibraryError,
-    OptionError,
-)
+from ..._model.errors import DiscoveryError, MissingLibraryError, OptionError
 
 if TYPE_CHECKING:
     from dns.message import Message

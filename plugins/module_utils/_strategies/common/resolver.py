@@ -18,17 +18,11 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, Union
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import in_a_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, port, seconds
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.nameservers import (
-    Nameserver,
-    NameserverError,
-    exchange,
-    nameservers_of,
-    require_dnspython,
-)
+from ..._io.threads import in_a_thread
+from ..._model.errors import OptionError
+from ..._model.nodes import Answered, Discovery, Node
+from ..._model.options import Option, port, seconds
+from .nameservers import Nameserver, NameserverError, exchange, nameservers_of, require_dnspython
 
 if TYPE_CHECKING:
     from dns.message import Message

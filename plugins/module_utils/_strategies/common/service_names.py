@@ -13,8 +13,8 @@ from __future__ import annotations
 import ipaddress
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import same_text
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import QueryResult
+from ..._model.addresses import same_text
+from .resolver import QueryResult
 
 
 def service_of(query: str) -> Optional[str]:

@@ -12,12 +12,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import (
-    NodeOf,
-    UnreadableError,
-)
+from ..._model.errors import DiscoveryError
+from ..._model.nodes import Discovery, Node
+from .packet import NodeOf, UnreadableError
 
 MAX_PACKETS_A_SECOND = 1000
 """The most packets from one address and port. A node sends one in two and a half seconds."""

@@ -18,7 +18,7 @@ import sys
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
+from ..._model.errors import DiscoveryError, OptionError
 
 _ANY = "0.0.0.0"  # noqa: S104 - what libcluster writes for the system's choice
 # Of <linux/in.h> and <asm-generic/socket.h>; Python has no names for them.

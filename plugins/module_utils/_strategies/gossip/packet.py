@@ -14,11 +14,11 @@ import hashlib
 import traceback
 from typing import Callable, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import decode
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, TermError
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import spellings_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import MissingLibraryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
+from ..._erldist.decoder import decode
+from ..._erldist.terms import Atom, TermError
+from ..._io.secrets import spellings_of
+from ..._model.errors import MissingLibraryError, OptionError
+from ..._model.names import check_node_name
 
 MAX_BYTES = 2048
 """Several times the longest heartbeat, whose name has up to 255 characters."""

@@ -13,21 +13,12 @@ import socket
 import time
 from typing import Any, Mapping
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    Option,
-    StrategyOptions,
-    port,
-    seconds,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.collector import HeartbeatCollector
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import (
-    channel_of,
-    dropped,
-    open_socket,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import MAX_BYTES, reader
+from ..._model.errors import DiscoveryError, OptionError
+from ..._model.nodes import Discovery
+from ..._model.options import Option, StrategyOptions, port, seconds
+from .collector import HeartbeatCollector
+from .listener import channel_of, dropped, open_socket
+from .packet import MAX_BYTES, reader
 
 
 def _check_ttl(option: str, value: int) -> None:

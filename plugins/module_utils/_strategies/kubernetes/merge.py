@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Iterable, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, READY, TERMINATING, Node
+from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
 
 _RANK = {READY: 0, NOT_READY: 1, TERMINATING: 2}
 NO_ADDRESSES = "its addresses are names (addressType FQDN), which are not IP addresses"

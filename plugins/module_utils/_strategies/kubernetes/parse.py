@@ -14,16 +14,11 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Any, Callable, Iterable, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_name, is_basename
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import NOT_READY, READY, TERMINATING, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import (
-    Endpoint,
-    Nameless,
-    Names,
-    PageContent,
-)
+from ..._model.addresses import canonical
+from ..._model.errors import OptionError
+from ..._model.names import check_name, is_basename
+from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
+from .merge import Endpoint, Nameless, Names, PageContent
 
 OVER_CAPACITY = "endpoints.kubernetes.io/over-capacity"
 SERVICE_LABEL = "kubernetes.io/service-name"

@@ -12,23 +12,12 @@ import contextlib
 from functools import partial
 from typing import Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
-    ApiError,
-    ListRequest,
-    list_all,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import canonical
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, DiscoveryError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
-    GONE_PHASES,
-    MALFORMED,
-    Naming,
-    Unnamed,
-    is_ready,
-    where,
-)
+from ..._kubernetes.auth import ApiConnection
+from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
+from ..._model.addresses import canonical
+from ..._model.errors import ClusterError, DiscoveryError
+from ..._model.nodes import Discovery
+from .parse import GONE_PHASES, MALFORMED, Naming, Unnamed, is_ready, where
 
 _FORBIDDEN = 403
 _HINTS = 3

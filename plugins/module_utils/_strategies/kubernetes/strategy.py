@@ -11,37 +11,19 @@ import re
 from dataclasses import replace
 from typing import Any, Callable, Mapping, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection, connect
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import (
-    ApiError,
-    ListRequest,
-    list_all,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import is_label
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import watch_list
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import Backoff
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import Troubles, until_one_fails
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    Option,
-    StrategyOptions,
-    basename,
-    count,
-    seconds,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import (
-    PageContent,
-    merge,
-    services_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming, parse
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.services import (
-    ApiReader,
-    hint,
-    still_running,
-)
+from ..._io.threads import to_thread
+from ..._kubernetes.auth import ApiConnection, connect
+from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
+from ..._kubernetes.resources import is_label
+from ..._kubernetes.shared_watches import watch_list
+from ..._kubernetes.stream import Backoff
+from ..._kubernetes.watch import Troubles, until_one_fails
+from ..._model.errors import DiscoveryError, OptionError
+from ..._model.nodes import Discovery
+from ..._model.options import Option, StrategyOptions, basename, count, seconds
+from .merge import PageContent, merge, services_of
+from .parse import Naming, parse
+from .services import ApiReader, hint, still_running
 
 _LABEL_KEY = re.compile(r"([a-z0-9.-]{1,253}/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?")
 _PODS = "pods"

@@ -8,8 +8,8 @@ from __future__ import annotations
 import os
 from typing import Any, Mapping, Optional
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import decode_file
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ...._io.text import decode_file
+from ...._model.errors import OptionError
 
 _MAX_BYTES = 4096
 

@@ -7,22 +7,16 @@ from __future__ import annotations
 
 from typing import Any, Callable, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.node_transports import PORT_FORWARD
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import TLS
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import (
-    Option,
-    StrategyOptions,
-    count,
-    port,
-    seconds,
-)
+from ...._model.errors import OptionError
+from ...._model.names import check_node_name
+from ...._model.nodes import Node
+from ...._model.observation import Observation
+from ...._model.options import Option, StrategyOptions, count, port, seconds
+from ...base import Driver
+from ..polling import settled
+from ..tls_config import TLS
+from .members import BeamMembers
+from .node_transports import PORT_FORWARD
 
 BEAM: Mapping[str, Option] = {
     "cookie": Option(no_log=True),

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Tuple
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom, charlist
+from ...._erldist.calls import RemoteCall
+from ...._erldist.terms import Atom, charlist
 
 Form = Tuple[Any, ...]
 

@@ -8,16 +8,16 @@ from __future__ import annotations
 import asyncio
 from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, most_undesired
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import Opener, phases_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.query import ViewQuery
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.polling import until_it_lasts
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import HANDSHAKE, BadRpc, ConnectionLost
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ...._erldist.calls import RemoteCall
+from ...._erldist.connection import NodeConnection
+from ...._erldist.errors import HANDSHAKE, BadRpc, ConnectionLost
+from ...._model.errors import UnreachableError
+from ...._model.nodes import Node
+from ...._model.observation import Observation, Unreachable, View
+from ...base import NOT_ASKED, most_undesired
+from ..polling import until_it_lasts
+from .opener import Opener, phases_of
+from .query import ViewQuery
 
 _SLOW_START = 0.25
 """Seconds after which an opening no longer counts towards ``parallel``: a host that drops packets must not hold a

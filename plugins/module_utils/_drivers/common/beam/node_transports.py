@@ -9,31 +9,16 @@ import asyncio
 import socket
 from typing import Any, Optional, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import EpmdUnreachable, NodeUnreachable
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Address
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import (
-    Pod,
-    is_pod_name,
-    pod_with,
-    trace_of,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import (
-    NOT_READY,
-    ApiServer,
-    PortForward,
-    require_library,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
-    DiscoveryError,
-    OptionError,
-    PortForwardError,
-    UnreachableError,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
+from ...._erldist import epmd
+from ...._erldist.connection import NodeConnection
+from ...._erldist.errors import EpmdUnreachable, NodeUnreachable
+from ...._io.net import Address
+from ...._io.threads import to_thread
+from ...._kubernetes.pods import Pod, is_pod_name, pod_with, trace_of
+from ...._kubernetes.port_forward import NOT_READY, ApiServer, PortForward, require_library
+from ...._model.errors import DiscoveryError, OptionError, PortForwardError, UnreachableError
+from ...._model.nodes import ADDRESSES, Node
+from ...._model.options import Source
 
 PORT_FORWARD = "port_forward"
 _LOOK_UP = 1.0

@@ -9,27 +9,17 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Mapping, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Phase
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import cookie_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.node_transports import (
-    PORT_FORWARD,
-    PortForwardTransport,
-    Transport,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
-    COOKIE,
-    EPMD,
-    HANDSHAKE,
-    PORT,
-    CookieRejected,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import may_be_misread, spellings_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ...._erldist.calls import RemoteCall
+from ...._erldist.connection import NodeConnection
+from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected
+from ...._io.secrets import may_be_misread, spellings_of
+from ...._model.errors import PortForwardError
+from ...._model.nodes import Node
+from ...._model.options import Topology
+from ...base import Phase
+from ..tls_config import tls_of
+from .cookie import cookie_of
+from .node_transports import PORT_FORWARD, PortForwardTransport, Transport
 
 _QUOTE_IT = (
     "driver_config.cookie looks like a number or a boolean, and the node has another cookie: quote it, since YAML "

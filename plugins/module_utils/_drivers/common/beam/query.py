@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from typing import Any, Sequence
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import CallResult, RemoteCall
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import View
+from ...._erldist.calls import CallResult, RemoteCall
+from ...._erldist.connection import NodeConnection
+from ...._erldist.errors import BadRpc
+from ...._model.errors import UnreachableError
+from ...._model.observation import View
 
 
 class ViewQuery:
