@@ -132,7 +132,7 @@ def test_a_prune_that_has_begun_is_finished_and_nobody_joins_after_it(
             wait_until(lambda: not stray.peers(), 60, "the stray to leave")
             for _signal in range(signals):
                 os.kill(running.worker, signal.SIGTERM)
-                time.sleep(1)  # one signal that comes twice at once is one
+                time.sleep(2.5)  # the runner counts signals within two seconds as one
             if signals == 1:
                 running.process.wait(60)
             running.ends()

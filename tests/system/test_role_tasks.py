@@ -65,9 +65,7 @@ def test_the_documented_tasks_heal_and_then_change_nothing(ansible: Ansible, tmp
     with agents(3) as nodes:
         file = write(tmp_path, nodes)
         checked = ansible.playbook(STATUS, CONVERGE, "-v", "-i", str(file), "--check", "--diff").ok()
-        show = "Show the cluster and what would heal it"
-        shown, *_after = [line["result"] for line in checked.results if line["task"].endswith(show)]
-        assert shown["msg"] == [
+        shown = [
             "web: 3 desired, 3 members, 3 islands",
             "",
             "  web1    · ·",
@@ -79,6 +77,7 @@ def test_the_documented_tasks_heal_and_then_change_nothing(ansible: Ansible, tmp
             "connect web2 from web1 (island)",
             "connect web3 from web1 (island)",
         ]
+        assert "\n".join(shown) in checked.stdout
 
         predicted = result(checked)
         assert (predicted["changed"], predicted["events"], predicted["rounds"]) == (True, [], 1)

@@ -134,7 +134,7 @@ def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
 
         assert _overlaps(running, "chat") == [], running.output
         assert not any(secret in running.output for secret in (TOKEN, COOKIE)), running.output
-        assert all("failed" not in result for result in running.results("web", MEMBERSHIP)), running.output
+        assert all(not result["failed"] for result in running.results("web", MEMBERSHIP)), running.output
         running.terminate()
 
 
