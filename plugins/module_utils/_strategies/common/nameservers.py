@@ -3,14 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Chooses the nameservers, and sends one query to one nameserver (RFC 1035 section 4.2, RFC 7766).
 
-dnspython reads resolv.conf, and sends, receives and parses the messages. This module decides when to resend, when to
+dnspython sends, receives and parses the messages. This module decides when to resend, when to
 drop EDNS and when to switch to TCP.
 """
 
 from __future__ import annotations
 
 import contextlib
-import io
 import ipaddress
 import itertools
 import re
@@ -26,7 +25,6 @@ from ..._model.errors import DiscoveryError, MissingLibraryError, OptionError
 if TYPE_CHECKING:
     from dns.message import Message
     from dns.name import Name
-    from dns.resolver import Resolver
 
 RESOLV_CONF = Path("/etc/resolv.conf")
 _MAX_BYTES = 65536
@@ -67,43 +65,43 @@ def nameservers_of(config: Mapping[str, Any], attempt: int) -> list[Nameserver]:
     :raises OptionError: an entry is not ``ip``, ``ip:port`` or ``[ipv6]:port``.
     :raises DiscoveryError: none is configured, and resolv.conf has none either.
     """
-    option, entries = "config.nameservers", config["nameservers"]
+    entries, port = config["nameservers"], config["port"]
     if entries is None:
-        option, entries = str(RESOLV_CONF), _read_resolv_conf("nameserver").nameservers
-    servers = [_parse_nameserver(f"{option}[{i}]", entry, config["port"]) for i, entry in enumerate(entries)]
+        servers = _system_nameservers(port)
+    else:
+        servers = [_parse_nameserver(f"config.nameservers[{i}]", entry, port) for i, entry in enumerate(entries)]
     if not servers:
         raise DiscoveryError(f"{RESOLV_CONF} contains no nameserver: set config.nameservers")
     first = attempt % len(servers)
     return servers[first:] + servers[:first]
 
 
+def _system_nameservers(default_port: int) -> list[Nameserver]:
+    """Return the nameservers in resolv.conf. Like the C library, skip an entry that is not an address."""
+    servers = []
+    for entry, *_rest in _read_resolv_conf("nameserver"):
+        with contextlib.suppress(OptionError):
+            servers.append(_parse_nameserver(str(RESOLV_CONF), entry, default_port))
+    return servers
+
+
 def search_domains() -> list[str]:
-    """Return the search list in resolv.conf.
+    """Return the search list in resolv.conf. The last ``search`` or ``domain`` line wins.
 
     :raises DiscoveryError: resolv.conf cannot be read.
     """
-    resolver = _read_resolv_conf("search", "domain")
-    return [name.to_text(omit_final_dot=True) for name in resolver.search or [resolver.domain] if len(name) > 1]
+    lines = _read_resolv_conf("search", "domain")
+    return [word.strip(".") for word in lines[-1] if word.strip(".")] if lines else []
 
 
-def _read_resolv_conf(*keywords: str) -> Resolver:
-    """Read only the lines with these keywords, since dnspython rejects the whole file for one malformed line."""
-    require_dnspython()
-    import dns.exception
-    import dns.name
-    import dns.resolver
-
+def _read_resolv_conf(*keywords: str) -> list[list[str]]:
+    """Return the values of each line with one of these keywords. dnspython rejects the file for one malformed line."""
     try:
         with RESOLV_CONF.open(encoding="utf-8", errors="replace") as file:
-            lines = [line for line in file.readlines(_MAX_BYTES) if line.lstrip().startswith(keywords)]
-        resolver = dns.resolver.Resolver(configure=False)
-        resolver.domain = dns.name.root  # the default comes from the host name
-        with contextlib.suppress(dns.resolver.NoResolverConfiguration):  # no nameserver
-            resolver.read_resolv_conf(io.StringIO("".join(lines)))
-    except (OSError, ValueError, dns.exception.DNSException) as error:
-        problem = getattr(error, "strerror", None) or error
-        raise DiscoveryError(f"{RESOLV_CONF}: {problem}: set config.nameservers") from error
-    return resolver
+            lines = [line.split() for line in file.read(_MAX_BYTES).splitlines()]
+    except OSError as error:
+        raise DiscoveryError(f"{RESOLV_CONF}: {error.strerror}: set config.nameservers") from error
+    return [words[1:] for words in lines if len(words) > 1 and words[0] in keywords]
 
 
 def _parse_nameserver(option: str, entry: str, default_port: int) -> Nameserver:

@@ -64,7 +64,9 @@ def test_without_the_option_those_of_the_machine_are_asked(tmp_path: Path, monke
     assert specs(None) == ["10.0.0.1:53", "[fd00::1]:53"]
 
 
-@pytest.mark.parametrize("text", ["", "# nameserver 10.0.0.1\n", "search example.test\n", "nameserver\n", None])
+@pytest.mark.parametrize(
+    "text", ["", "# nameserver 10.0.0.1\n", "search example.test\n", "nameserver\n", "nameserver foo\n", None]
+)
 def test_a_machine_without_a_nameserver_discovers_nothing(
     text: str | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -100,3 +102,21 @@ def test_other_malformed_lines_do_not_hide_the_nameservers(tmp_path: Path, monke
     (tmp_path / "resolv.conf").write_bytes(b"# \xff\nsearch a..test\nnameserver 10.0.0.1\n")
     monkeypatch.setattr(nameservers, "RESOLV_CONF", tmp_path / "resolv.conf")
     assert specs(None) == ["10.0.0.1:53"]
+
+
+@pytest.mark.parametrize(
+    ("line", "found"),
+    [
+        ("nameserver 10.0.0.1:5353", ["10.0.0.1:5353"]),
+        ("nameserver [fd00::1]:5353", ["[fd00::1]:5353"]),
+        ("nameserver 10.0.0.1 # the office", ["10.0.0.1:53"]),
+        ("nameserver foo", []),
+        ("nameserver 10.0.0.1:0", []),
+    ],
+)
+def test_unusual_nameserver_line_does_not_fail_the_discovery(
+    line: str, found: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "resolv.conf").write_text(f"{line}\nnameserver 10.0.0.2\n")
+    monkeypatch.setattr(nameservers, "RESOLV_CONF", tmp_path / "resolv.conf")
+    assert specs(None) == [*found, "10.0.0.2:53"]
