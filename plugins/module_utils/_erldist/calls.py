@@ -9,7 +9,7 @@ import asyncio
 from typing import Any, Optional, Sequence, Union
 
 from .decoder import VERSION, decode_at, part_at
-from .encoder import encode_part
+from .encoder import encode, encode_part
 from .errors import BadRpc
 from .terms import Atom, Pid, Ref, TermError
 
@@ -17,13 +17,10 @@ _PASS_THROUGH = 112
 _SEND = 2
 _BADRPC = "badrpc"
 
-# Before, between and after our pid and our reference in {6, Pid, '', rex} and {'$gen_call', {Pid, Ref}, Call}.
-_REG_SEND = bytes((_PASS_THROUGH, VERSION, 104, 4, 97, 6))
-_TO_REX = encode_part(Atom("")) + encode_part(Atom("rex"))
-_GEN_CALL = bytes((VERSION, 104, 3)) + encode_part(Atom("$gen_call")) + bytes((104, 2))
-_WORD = 4
+_REG_SEND = 6
+_GEN_CALL = bytes((VERSION, 104, 3)) + encode_part(Atom("$gen_call"))
+"""The beginning of the tuple ``{'$gen_call', {Pid, Ref}, Call}``."""
 _MAX_NUMBER = 2**32 - 1
-_LAST_WORD = bytes(_WORD)
 
 
 class RemoteCall:
@@ -75,10 +72,8 @@ class Switchboard:
         self._node = Atom(own_name)
         self._creation = creation
         self._where = where
-        pid = encode_part(Pid(self._node, 1, 0, creation))
-        ref = encode_part(self._ref(0))[: -2 * _WORD]
-        # All but the number in the reference and the call itself is the same in every request.
-        self._head = b"".join((_REG_SEND, pid, _TO_REX, _GEN_CALL, pid, ref))
+        self._pid = Pid(self._node, 1, 0, creation)
+        self._head = bytes((_PASS_THROUGH,)) + encode((_REG_SEND, self._pid, Atom(""), Atom("rex"))) + _GEN_CALL
         self._last = 0
         self._waiting: dict[int, tuple[CallBatch, int]] = {}
 
@@ -91,7 +86,7 @@ class Switchboard:
         for index, call in enumerate(batch.calls):
             self._last = self._last % _MAX_NUMBER + 1
             self._waiting[self._last] = (batch, index)
-            body = self._head + self._last.to_bytes(_WORD, "big") + _LAST_WORD + call.encoded
+            body = self._head + encode_part((self._pid, self._ref(self._last))) + call.encoded
             frames.append(len(body).to_bytes(4, "big") + body)
         return b"".join(frames)
 

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+import math
 import struct
-from typing import Any, Callable
+from typing import Any, Callable, Collection, Iterable, Tuple
 
 from .decoder import MAX_DEPTH, VERSION
 from .terms import (
@@ -24,9 +25,7 @@ from .terms import (
     TermError,
 )
 
-_Writer = Callable[[bytearray, Any, int], None]
-
-_NIL = 106
+_NIL = bytes((106,))
 
 
 def encode(term: Any) -> bytes:
@@ -40,164 +39,107 @@ def encode(term: Any) -> bytes:
 
 def encode_part(term: Any) -> bytes:
     """As :func:`encode`, for a term inside another, which has no version byte."""
-    out = bytearray()
     try:
-        _write(out, term, MAX_DEPTH + 1)
+        return _term(term, MAX_DEPTH + 1)
     except (struct.error, OverflowError):
         raise TermError("a number does not fit its field") from None
-    return bytes(out)
 
 
-def _write(out: bytearray, term: Any, levels: int) -> None:
+def _term(term: Any, levels: int) -> bytes:
     if not levels:
         raise TermError(f"more than {MAX_DEPTH} terms inside each other")
-    writer = _WRITERS.get(type(term)) or _inherited_writer(type(term))
-    writer(out, term, levels - 1)
+    # Ansible tags the values that it hands out, and so subclasses int, list and other types.
+    for kind in type(term).__mro__:
+        if kind in _SIMPLE:
+            return _SIMPLE[kind](term)
+        if kind in _COMPOUND:
+            head, items, end = _COMPOUND[kind](term)
+            return b"".join([head, *(_term(item, levels - 1) for item in items), end])
+    raise TermError(f"a {type(term).__name__} is no term")
 
 
-def _inherited_writer(kind: type) -> _Writer:
-    """Ansible tags the values that it hands out, and so subclasses int, list and their kin."""
-    for base in kind.__mro__:
-        if base in _WRITERS:
-            return _WRITERS[base]
-    raise TermError(f"a {kind.__name__} is no term")
-
-
-def _atom(out: bytearray, text: str, levels: int = 0) -> None:
+def _atom(text: str) -> bytes:
     if len(text) > MAX_ATOM_CHARACTERS:
         raise TermError(f"an atom of {len(text)} characters")
     try:
         raw = text.encode()
     except UnicodeEncodeError:
         raise TermError("an atom that has no UTF-8 form") from None
-    out += struct.pack(">BB", 119, len(raw)) if len(raw) < 256 else struct.pack(">BH", 118, len(raw))
-    out += raw
+    return (struct.pack(">BB", 119, len(raw)) if len(raw) < 256 else struct.pack(">BH", 118, len(raw))) + raw
 
 
-def _bool(out: bytearray, value: bool, levels: int) -> None:
-    _atom(out, "true" if value else "false")
-
-
-def _int(out: bytearray, value: int, levels: int) -> None:
+def _int(value: int) -> bytes:
     if 0 <= value < 256:
-        out += struct.pack(">BB", 97, value)
-    elif -(2**31) <= value < 2**31:
-        out += struct.pack(">Bi", 98, value)
-    else:
-        _big(out, value)
-
-
-def _big(out: bytearray, value: int) -> None:
-    magnitude = abs(value)
-    size = (magnitude.bit_length() + 7) // 8
+        return struct.pack(">BB", 97, value)
+    if -(2**31) <= value < 2**31:
+        return struct.pack(">Bi", 98, value)
+    size = (value.bit_length() + 7) // 8
     if size > MAX_INTEGER_BYTES:
         raise TermError(f"an integer of {size} bytes")
-    out += struct.pack(">BB", 110, size) if size < 256 else struct.pack(">BI", 111, size)
-    out.append(value < 0)
-    out += magnitude.to_bytes(size, "little")
+    head = struct.pack(">BB", 110, size) if size < 256 else struct.pack(">BI", 111, size)
+    return head + bytes((value < 0,)) + abs(value).to_bytes(size, "little")
 
 
-def _float(out: bytearray, value: float, levels: int) -> None:
-    if value - value != 0.0:
+def _float(value: float) -> bytes:
+    if not math.isfinite(value):
         raise TermError("a float that is not finite")
-    out += struct.pack(">Bd", 70, value)
+    return struct.pack(">Bd", 70, value)
 
 
-def _bytes(out: bytearray, value: bytes, levels: int) -> None:
-    out += struct.pack(">BI", 109, len(value))
-    out += value
+def _port(port: Port) -> bytes:
+    tag, fields = (120, ">QI") if port.id >= 2**28 else (89, ">II")
+    return bytes((tag,)) + _atom(port.node) + struct.pack(fields, port.id, port.creation)
 
 
-def _bits(out: bytearray, value: Bits, levels: int) -> None:
-    out += struct.pack(">BIB", 77, len(value.data), value.last)
-    out += value.data
+def _ref(ref: Ref) -> bytes:
+    count = len(ref.words)
+    return struct.pack(">BH", 90, count) + _atom(ref.node) + struct.pack(f">I{count}I", ref.creation, *ref.words)
 
 
-def _tuple(out: bytearray, value: tuple[Any, ...], levels: int) -> None:
-    count = len(value)
-    out += struct.pack(">BB", 104, count) if count < 256 else struct.pack(">BI", 105, count)
-    for item in value:
-        _write(out, item, levels)
-
-
-def _list(out: bytearray, value: list[Any], levels: int) -> None:
-    if len(value) < 65536 and set(map(type, value)) == {int} and 0 <= min(value) <= max(value) < 256:
-        # A text: it is a list all the same once it is read.
-        out += struct.pack(">BH", 107, len(value))
-        out += bytes(value)
-        return
-    if value:
-        out += struct.pack(">BI", 108, len(value))
-        for item in value:
-            _write(out, item, levels)
-    out.append(_NIL)
-
-
-def _improper_list(out: bytearray, value: ImproperList, levels: int) -> None:
-    if not value.items or isinstance(value.tail, (list, ImproperList)):
-        raise TermError("an improper list has items and a tail that is no list")
-    out += struct.pack(">BI", 108, len(value.items))
-    for item in (*value.items, value.tail):
-        _write(out, item, levels)
-
-
-def _dict(out: bytearray, value: dict[Any, Any], levels: int) -> None:
-    _pairs(out, Pairs(tuple(value.items())), levels)
-
-
-def _pairs(out: bytearray, value: Pairs, levels: int) -> None:
-    out += struct.pack(">BI", 116, len(value.pairs))
-    for key, item in value.pairs:
-        _write(out, key, levels)
-        _write(out, item, levels)
-
-
-def _pid(out: bytearray, value: Pid, levels: int) -> None:
-    out.append(88)
-    _atom(out, value.node)
-    out += struct.pack(">III", value.id, value.serial, value.creation)
-
-
-def _port(out: bytearray, value: Port, levels: int) -> None:
-    long = value.id >= 2**28
-    out.append(120 if long else 89)
-    _atom(out, value.node)
-    out += struct.pack(">QI" if long else ">II", value.id, value.creation)
-
-
-def _ref(out: bytearray, value: Ref, levels: int) -> None:
-    out += struct.pack(">BH", 90, len(value.words))
-    _atom(out, value.node)
-    out += struct.pack(f">I{len(value.words)}I", value.creation, *value.words)
-
-
-def _export_fun(out: bytearray, value: ExportFun, levels: int) -> None:
-    out.append(113)
-    _atom(out, value.module)
-    _atom(out, value.function)
-    out += struct.pack(">BB", 97, value.arity)
-
-
-def _fun(out: bytearray, value: Fun, levels: int) -> None:
-    out += struct.pack(">BI", 112, len(value.data) + 4)
-    out += value.data
-
-
-_WRITERS: dict[type, _Writer] = {
+_SIMPLE: dict[type, Callable[[Any], bytes]] = {
     Atom: _atom,
-    bool: _bool,
+    bool: lambda value: _atom("true" if value else "false"),
     int: _int,
     float: _float,
-    bytes: _bytes,
-    Bits: _bits,
+    bytes: lambda value: struct.pack(">BI", 109, len(value)) + value,
+    Bits: lambda bits: struct.pack(">BIB", 77, len(bits.data), bits.last) + bits.data,
+    Pid: lambda pid: bytes((88,)) + _atom(pid.node) + struct.pack(">III", pid.id, pid.serial, pid.creation),
+    Port: _port,
+    Ref: _ref,
+    ExportFun: lambda fun: bytes((113,)) + _atom(fun.module) + _atom(fun.function) + struct.pack(">BB", 97, fun.arity),
+    Fun: lambda fun: struct.pack(">BI", 112, len(fun.data) + 4) + fun.data,
+}
+
+_Parts = Tuple[bytes, Iterable[Any], bytes]
+"""A compound term: the bytes before its items, the items, and the bytes after them."""
+
+
+def _tuple(value: tuple[Any, ...]) -> _Parts:
+    count = len(value)
+    return struct.pack(">BB", 104, count) if count < 256 else struct.pack(">BI", 105, count), value, b""
+
+
+def _list(value: list[Any]) -> _Parts:
+    if len(value) < 65536 and set(map(type, value)) == {int} and 0 <= min(value) <= max(value) < 256:
+        # The compact form of a text, which is read as the same list.
+        return struct.pack(">BH", 107, len(value)) + bytes(value), (), b""
+    return struct.pack(">BI", 108, len(value)) if value else b"", value, _NIL
+
+
+def _improper_list(value: ImproperList) -> _Parts:
+    if not value.items or isinstance(value.tail, (list, ImproperList)):
+        raise TermError("an improper list has items and a tail that is no list")
+    return struct.pack(">BI", 108, len(value.items)), (*value.items, value.tail), b""
+
+
+def _map(pairs: Collection[tuple[Any, Any]]) -> _Parts:
+    return struct.pack(">BI", 116, len(pairs)), (part for pair in pairs for part in pair), b""
+
+
+_COMPOUND: dict[type, Callable[[Any], _Parts]] = {
     tuple: _tuple,
     list: _list,
     ImproperList: _improper_list,
-    dict: _dict,
-    Pairs: _pairs,
-    Pid: _pid,
-    Port: _port,
-    Ref: _ref,
-    ExportFun: _export_fun,
-    Fun: _fun,
+    dict: lambda value: _map(value.items()),
+    Pairs: lambda value: _map(value.pairs),
 }

@@ -9,6 +9,7 @@ announce us to other nodes, and without DIST_HDR_ATOM_CACHE and FRAGMENTS every 
 
 from __future__ import annotations
 
+import enum
 import hashlib
 import hmac
 import os
@@ -19,39 +20,28 @@ from typing import Any, Optional
 from .._model.errors import UnreachableError
 from .errors import ConnectionLost, CookieRejected, GarbledAnswer, HandshakeRefused, NameInUse, WrongNode
 
-_EXTENDED_REFERENCES = 1 << 2
-_FUN_TAGS = 1 << 4
-_NEW_FUN_TAGS = 1 << 7
-_EXTENDED_PIDS_PORTS = 1 << 8
-_EXPORT_PTR_TAG = 1 << 9
-_BIT_BINARIES = 1 << 10
-_NEW_FLOATS = 1 << 11
-_UTF8_ATOMS = 1 << 16
-_MAP_TAG = 1 << 17
-_BIG_CREATION = 1 << 18
-_HANDSHAKE_23 = 1 << 24
-_UNLINK_ID = 1 << 25
-_MANDATORY_25_DIGEST = 1 << 26
+
+class _Capability(enum.IntEnum):
+    """The distribution flags that every handshake offers."""
+
+    EXTENDED_REFERENCES = 1 << 2
+    FUN_TAGS = 1 << 4
+    NEW_FUN_TAGS = 1 << 7
+    EXTENDED_PIDS_PORTS = 1 << 8
+    EXPORT_PTR_TAG = 1 << 9
+    BIT_BINARIES = 1 << 10
+    NEW_FLOATS = 1 << 11
+    UTF8_ATOMS = 1 << 16
+    MAP_TAG = 1 << 17
+    BIG_CREATION = 1 << 18
+    HANDSHAKE_23 = 1 << 24
+    UNLINK_ID = 1 << 25
+    MANDATORY_25_DIGEST = 1 << 26
+    V4_NC = 1 << 34
+
+
+_FLAGS = sum(_Capability)
 _NAME_ME = 1 << 33
-_V4_NC = 1 << 34
-
-_FLAGS = (
-    _EXTENDED_REFERENCES
-    | _FUN_TAGS
-    | _NEW_FUN_TAGS
-    | _EXTENDED_PIDS_PORTS
-    | _EXPORT_PTR_TAG
-    | _BIT_BINARIES
-    | _NEW_FLOATS
-    | _UTF8_ATOMS
-    | _MAP_TAG
-    | _BIG_CREATION
-    | _HANDSHAKE_23
-    | _UNLINK_ID
-    | _MANDATORY_25_DIGEST
-    | _V4_NC
-)
-
 # A late answer makes the peer connect back to us; it must not wait for a resolver first.
 _OWN_HOST = "127.0.0.1"
 
