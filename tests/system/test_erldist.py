@@ -39,6 +39,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms im
 )
 
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, epmd
+from tests.harness.erlang.calls import rpc
 from tests.harness.loopback import free_port
 
 OWN_NAME = "selfheal-test@127.0.0.1"
@@ -79,7 +80,7 @@ def with_connection(node: Beam, work: Callable[[NodeConnection], Awaitable[Any]]
 
 
 def call(node: Beam, module: str, function: str, *args: Any, **options: Any) -> Any:
-    return with_connection(node, lambda connection: connection.call(module, function, args, 20), **options)
+    return with_connection(node, lambda connection: rpc(connection, module, function, args, 20), **options)
 
 
 async def until(condition: Callable[[], bool], timeout: float) -> None:
@@ -120,7 +121,7 @@ class TestStayingUnseen:
     def test_we_are_hidden(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> tuple[Any, ...]:
             kinds = ["visible", "hidden", "connected"]
-            return tuple([await connection.call("erlang", "nodes", [Atom(kind)], 20) for kind in kinds])
+            return tuple([await rpc(connection, "erlang", "nodes", [Atom(kind)], 20) for kind in kinds])
 
         async def run() -> None:
             connection = await connect(node)
@@ -138,7 +139,7 @@ class TestStayingUnseen:
         async def atoms() -> int:
             connection = await connect(node)
             try:
-                return int(await connection.call("erlang", "system_info", [Atom("atom_count")], 20))
+                return int(await rpc(connection, "erlang", "system_info", [Atom("atom_count")], 20))
             finally:
                 connection.close()
                 await until_forgotten(connection.own_name)
@@ -157,14 +158,14 @@ class TestStayingUnseen:
         async def run() -> None:
             first = await connect(node, own_name=OWN_NAME)
             assert first.own_name == OWN_NAME
-            assert OWN_NAME in await first.call("erlang", "nodes", [Atom("hidden")], 20)
+            assert OWN_NAME in await rpc(first, "erlang", "nodes", [Atom("hidden")], 20)
             with pytest.raises(NameInUse, match="driver_config.node_name"):
                 await connect(node, own_name=OWN_NAME)
-            assert await first.call("erlang", "node", [], 20) == node.name
+            assert await rpc(first, "erlang", "node", [], 20) == node.name
             first.close()
             await until(lambda: OWN_NAME not in node.names("nodes(hidden)"), 20)
             again = await connect(node, own_name=OWN_NAME)
-            assert await again.call("erlang", "node", [], 20) == node.name
+            assert await rpc(again, "erlang", "node", [], 20) == node.name
             again.close()
 
         asyncio.run(run())
@@ -198,17 +199,17 @@ class TestCalling:
 
     def test_a_fun_and_a_port_of_the_node_go_back_to_it(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> list[Any]:
-            fun = await connection.call("erl_eval", "new_bindings", [], 20)
+            fun = await rpc(connection, "erl_eval", "new_bindings", [], 20)
             assert fun == {} or fun == []
-            (port, *_more) = await connection.call("erlang", "ports", [], 20)
-            made = await connection.call("shell_default", "module_info", [], 20)
+            (port, *_more) = await rpc(connection, "erlang", "ports", [], 20)
+            made = await rpc(connection, "shell_default", "module_info", [], 20)
             assert made
-            tokens = (await connection.call("erl_scan", "string", [charlist("fun(X) -> X + 1 end.")], 20))[1]
-            parsed = (await connection.call("erl_parse", "parse_exprs", [tokens], 20))[1]
-            _value, succ, _bindings = await connection.call("erl_eval", "exprs", [parsed, []], 20)
+            tokens = (await rpc(connection, "erl_scan", "string", [charlist("fun(X) -> X + 1 end.")], 20))[1]
+            parsed = (await rpc(connection, "erl_parse", "parse_exprs", [tokens], 20))[1]
+            _value, succ, _bindings = await rpc(connection, "erl_eval", "exprs", [parsed, []], 20)
             return [
-                await connection.call("lists", "map", [succ, [1, 2]], 20),
-                await connection.call("erlang", "is_port", [port], 20),
+                await rpc(connection, "lists", "map", [succ, [1, 2]], 20),
+                await rpc(connection, "erlang", "is_port", [port], 20),
             ]
 
         assert with_connection(node, work) == [[2, 3], "true"]
@@ -230,7 +231,7 @@ class TestCalling:
 
     def test_fifty_calls_at_once_each_get_their_own_answer(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> list[Any]:
-            return await asyncio.gather(*(connection.call("erlang", "abs", [-number], 20) for number in range(50)))
+            return await asyncio.gather(*(rpc(connection, "erlang", "abs", [-number], 20) for number in range(50)))
 
         assert with_connection(node, work) == list(range(50))
 
@@ -272,10 +273,10 @@ class TestCalling:
     def test_a_call_that_is_given_up_disturbs_no_later_one(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> tuple[Any, Any]:
             with pytest.raises(CallTimeout, match="timer:sleep/1 within 0.05 s"):
-                await connection.call("timer", "sleep", [500], 0.05)
-            first = await connection.call("erlang", "node", [], 20)
-            await connection.call("timer", "sleep", [1000], 20)  # the late answer comes while this one waits
-            return first, await connection.call("erlang", "node", [], 20)
+                await rpc(connection, "timer", "sleep", [500], 0.05)
+            first = await rpc(connection, "erlang", "node", [], 20)
+            await rpc(connection, "timer", "sleep", [1000], 20)  # the late answer comes while this one waits
+            return first, await rpc(connection, "erlang", "node", [], 20)
 
         assert with_connection(node, work) == (node.name, node.name)
 
@@ -331,20 +332,20 @@ class TestRefusals:
         with beams(1) as (node,):
 
             async def work(connection: NodeConnection) -> None:
-                waiting = asyncio.ensure_future(connection.call("timer", "sleep", [60_000], 60))
-                assert await connection.call("erlang", "node", [], 20) == node.name
+                waiting = asyncio.ensure_future(rpc(connection, "timer", "sleep", [60_000], 60))
+                assert await rpc(connection, "erlang", "node", [], 20) == node.name
                 node.kill()
                 with pytest.raises(ConnectionLost, match="closed the connection"):
                     await waiting
                 assert connection.closed
                 with pytest.raises(ConnectionLost):
-                    await connection.call("erlang", "node", [], 20)
+                    await rpc(connection, "erlang", "node", [], 20)
 
             with_connection(node, work)
 
     def test_closing_ends_the_calls_under_way(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> None:
-            waiting = asyncio.ensure_future(connection.call("timer", "sleep", [60_000], 60))
+            waiting = asyncio.ensure_future(rpc(connection, "timer", "sleep", [60_000], 60))
             await asyncio.sleep(0)
             connection.close()
             connection.close()
@@ -360,7 +361,7 @@ class TestTime:
 
             async def call_until_late(connection: NodeConnection) -> None:
                 while True:
-                    await connection.call("erlang", "node", [], 2)
+                    await rpc(connection, "erlang", "node", [], 2)
 
             async def work(connection: NodeConnection) -> None:
                 node.freeze()
@@ -369,7 +370,7 @@ class TestTime:
                 with pytest.raises(
                     CallTimeout, match="said nothing and did not answer erlang:node/0 within 2 s"
                 ) as caught:
-                    await connection.call("erlang", "node", [], 2)
+                    await rpc(connection, "erlang", "node", [], 2)
                 assert caught.value.silent
                 with pytest.raises(
                     CallTimeout, match="said nothing and did not finish the handshake within 2 s"
@@ -377,7 +378,7 @@ class TestTime:
                     await connect(node, timeout=2)
                 assert caught.value.silent
                 node.thaw()
-                assert await connection.call("erlang", "node", [], 20) == node.name
+                assert await rpc(connection, "erlang", "node", [], 20) == node.name
 
             with_connection(node, work)
 
@@ -389,7 +390,7 @@ class TestTime:
                 monkeypatch.setattr(mute, "_tick", lambda: None)
                 await until(lambda: mute.closed, 30)
                 assert not answering.closed
-                assert await answering.call("erlang", "node", [], 20) == node.name
+                assert await rpc(answering, "erlang", "node", [], 20) == node.name
                 answering.close()
 
             asyncio.run(run())

@@ -24,6 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._io.net import Ad
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, epmd
+from tests.harness.erlang.calls import rpc
 from tests.harness.erlang.tls import TLS_1_2, TLS_1_3, NodeTls
 from tests.harness.loopback import free_port
 
@@ -82,7 +83,7 @@ def with_connection(
 
 
 def call(node: Beam, tls: dict[str, Any], module: str, function: str, *args: Any, **options: Any) -> Any:
-    return with_connection(node, tls, lambda connection: connection.call(module, function, args, 20), **options)
+    return with_connection(node, tls, lambda connection: rpc(connection, module, function, args, 20), **options)
 
 
 def refusal(node: Beam, tls: dict[str, Any], **options: Any) -> str:
@@ -144,8 +145,8 @@ class TestSpeaking:
 
     def test_the_member_dies_during_a_call(self, authority: CertificateAuthority, ours: dict[str, str]) -> None:
         async def work(connection: NodeConnection) -> None:
-            waiting = asyncio.ensure_future(connection.call("timer", "sleep", [60_000], 60))
-            assert await connection.call("erlang", "node", [], 20) == node.name
+            waiting = asyncio.ensure_future(rpc(connection, "timer", "sleep", [60_000], 60))
+            assert await rpc(connection, "erlang", "node", [], 20) == node.name
             node.kill()
             with pytest.raises(ConnectionLost, match="closed the connection"):
                 await waiting
@@ -155,7 +156,7 @@ class TestSpeaking:
 
     def test_ticks_keep_the_connection(self, authority: CertificateAuthority, ours: dict[str, str]) -> None:
         async def work(connection: NodeConnection) -> None:
-            assert await connection.call("timer", "sleep", [4_000], 20) == "ok"
+            assert await rpc(connection, "timer", "sleep", [4_000], 20) == "ok"
             assert not connection.closed
 
         with beams(1, tls=NodeTls(authority), arguments=("-kernel", "net_ticktime", "2")) as (node,):

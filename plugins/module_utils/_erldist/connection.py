@@ -14,11 +14,10 @@ from .._model.errors import UnreachableError
 from . import epmd
 from .calls import CallBatch, CallResult, RemoteCall, Switchboard
 from .decoder import MAX_BYTES
-from .errors import BadRpc, CallTimeout, ConnectionLost, EpmdUnreachable, GarbledAnswer, NodeUnreachable, TlsFailed
+from .errors import CallTimeout, ConnectionLost, EpmdUnreachable, GarbledAnswer, NodeUnreachable, TlsFailed
 from .handshake import Handshake
 from .terms import TermError
 from .tls_session import Tls, TlsStream
-from .wire import Wire
 
 _TLS_ALERT = b"\x15\x03"
 _AMQP = b"AMQP"
@@ -52,7 +51,6 @@ class NodeConnection(asyncio.Protocol):
         self._after_handshake: Optional[Switchboard] = None
         self._transport: Optional[asyncio.Transport] = None
         self._rest = bytearray()
-        self._rest_needed = 0
         self._heard = 0
         self._end: Optional[UnreachableError] = None
 
@@ -116,14 +114,13 @@ class NodeConnection(asyncio.Protocol):
         except DeadlinePassed:
             raise NodeUnreachable(f"{self._where} did not take the connection within {timeout:g} s") from None
         try:
-            Wire(sock, self)
+            await self._loop.create_connection(lambda: self, sock=sock)
             await before(deadline, self._ready)
         except DeadlinePassed:
             self._fail(self._late_opening(timeout))
             raise cast(UnreachableError, self._end) from None
         except BaseException:
             self.close()
-            sock.close()
             raise
 
     @property
@@ -135,25 +132,10 @@ class NodeConnection(asyncio.Protocol):
         """Close it now. Calls under way fail. Safe to call twice."""
         self._fail(ConnectionLost(f"the connection to {self._where} was closed on this side"))
 
-    async def call(self, module: str, function: str, args: Sequence[Any], timeout: float) -> Any:
-        """``module:function(args...)`` on the member. Any number of calls can be under way at once.
-
-        A function that throws returns what it throws: such is ``rpc``.
-
-        :param args: terms; see ``terms``.
-        :param timeout: seconds.
-        :returns: the term that it returned.
-        :raises BadRpc: the function is not there, or failed.
-        :raises UnreachableError: the connection was lost, or the time is over.
-        :raises TermError: one of the arguments is no term.
-        """
-        (answer,) = await self.call_all([RemoteCall(module, function, args)], timeout)
-        if isinstance(answer, BadRpc):
-            raise answer
-        return answer
-
     async def call_all(self, calls: Sequence[RemoteCall], timeout: float) -> list[CallResult]:
         """Several calls in one write. The member makes them side by side, in no order.
+
+        Any number of batches can be under way at once. A function that throws returns what it throws, as with ``rpc``.
 
         :param timeout: seconds for all together.
         :returns: the answers in the order of the calls. A call that failed has its BadRpc there, not raised.
@@ -176,8 +158,7 @@ class NodeConnection(asyncio.Protocol):
     async def _answers(self, batch: CallBatch, calls: Switchboard, timeout: float) -> list[CallResult]:
         heard = self._heard
         try:
-            answers: list[CallResult] = await before(self._loop.time() + timeout, batch.future)
-            return answers
+            return list(await before(self._loop.time() + timeout, batch.future))
         except DeadlinePassed:
             texts = ", ".join(call.text for call in batch.calls)
             raise self._late(f"answer {texts}", timeout, heard) from None
@@ -202,6 +183,9 @@ class NodeConnection(asyncio.Protocol):
         else:
             self._fail(self._handshake.on_close())
 
+    def eof_received(self) -> None:
+        self.connection_lost(None)  # asyncio would first wait until the member has read all that is unsent
+
     def data_received(self, data: bytes) -> None:
         self._heard += len(data)
         if not self._tls:
@@ -212,19 +196,14 @@ class NodeConnection(asyncio.Protocol):
             self.connection_lost(None)  # it may wait for us to close first
 
     def _take_data(self, data: bytes) -> None:
-        if self._rest:
-            self._rest += data
-            if len(self._rest) < self._rest_needed:
-                return
-            data = bytes(self._rest)
+        self._rest += data
         try:
-            used = self._take_frames(data)
+            while not self._end and (frame := self._next_frame()) is not None:
+                self._take(frame)
         except UnreachableError as error:
             self._fail(error)
         except TermError as error:
             self._fail(GarbledAnswer(f"{self._where} sent what cannot be read: {error}"))
-        else:
-            self._rest = bytearray(data[used:])
 
     def _unsealed(self, tls: TlsStream, data: bytes) -> bytes:
         """What is inside, nothing once TLS has failed."""
@@ -244,25 +223,21 @@ class NodeConnection(asyncio.Protocol):
         if self._transport:
             self._transport.write(tls.unsent())
 
-    def _take_frames(self, data: bytes) -> int:
-        """Handle every whole frame, and return how many bytes they had. A handler may close the connection."""
-        position = 0
-        while not self._end:
-            header, limit = (4, MAX_BYTES) if self._calls else (self._handshake.length_bytes, Handshake.MAX_FRAME)
-            start = position + header
-            size = int.from_bytes(data[position:start], "big")
-            if size > limit and len(data) >= start:
-                if not self._tls and not self._calls and data.startswith(_TLS_ALERT):
-                    raise TlsFailed(f"{self._where} speaks TLS: set driver_config.tls")
-                if data.startswith(_AMQP):
-                    raise GarbledAnswer(f"{self._where} speaks AMQP, as its clients do: another port is that of Erlang")
-                raise GarbledAnswer(f"{self._where} sent a message of {size} bytes, {limit} is the limit")
-            self._rest_needed = header + size if len(data) >= start else header
-            if len(data) - position < self._rest_needed:
-                break
-            position = start + size
-            self._take(data[start:position])
-        return position
+    def _next_frame(self) -> Optional[bytes]:
+        """Remove the first frame from the received bytes and return it, or return None if it is incomplete."""
+        header, limit = (4, MAX_BYTES) if self._calls else (self._handshake.length_bytes, Handshake.MAX_FRAME)
+        size = int.from_bytes(self._rest[:header], "big")
+        if size > limit and len(self._rest) >= header:
+            if not self._tls and not self._calls and self._rest.startswith(_TLS_ALERT):
+                raise TlsFailed(f"{self._where} speaks TLS: set driver_config.tls")
+            if self._rest.startswith(_AMQP):
+                raise GarbledAnswer(f"{self._where} speaks AMQP, as its clients do: another port is that of Erlang")
+            raise GarbledAnswer(f"{self._where} sent a message of {size} bytes, {limit} is the limit")
+        if len(self._rest) < header + size:
+            return None
+        frame = bytes(self._rest[header : header + size])
+        del self._rest[: header + size]
+        return frame
 
     def _take(self, frame: bytes) -> None:
         if self._calls:
@@ -287,7 +262,7 @@ class NodeConnection(asyncio.Protocol):
             self._send(_TICK)
 
     def _send(self, data: bytes) -> None:
-        if data and self._transport:
+        if data and self._transport and not self._transport.is_closing():
             self._transport.write(self._tls.seal(data) if self._tls else data)
 
     def _late_opening(self, timeout: float) -> CallTimeout:

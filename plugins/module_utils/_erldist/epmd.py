@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 import errno
 import re
-import socket
 from typing import Callable, Optional
 
 from .._io.net import Address, DeadlinePassed, Dial, addresses_of, before, dial, shared_out
@@ -116,53 +115,17 @@ async def _ask(
         raise EpmdUnreachable(f"no {where}: {error.strerror or error}", hopeless=refused) from None
     except DeadlinePassed:
         raise EpmdUnreachable(f"no {where}: nothing took the connection in time") from None
-    exchange = _EpmdExchange(sock, limit, is_whole)
+    loop, answer = asyncio.get_running_loop(), b""
     try:
-        return await exchange.run(request, deadline)
+        await before(deadline, loop.sock_sendall(sock, request))
+        while data := await before(deadline, loop.sock_recv(sock, 65536)):
+            answer += data
+            if len(answer) > limit or (is_whole and is_whole(answer)):
+                break
+        return answer
     except OSError as error:
         raise EpmdUnreachable(f"{where} broke off: {error.strerror or error}") from None
     except DeadlinePassed:
-        raise EpmdUnreachable(
-            f"{where} took the connection and did not answer in time", silent=not exchange.heard
-        ) from None
+        raise EpmdUnreachable(f"{where} took the connection and did not answer in time", silent=not answer) from None
     finally:
         sock.close()
-
-
-class _EpmdExchange:
-    """One request and its answer on a bare socket: a transport would cost more than the exchange itself."""
-
-    def __init__(self, sock: socket.socket, limit: int, is_whole: Optional[Callable[[bytes], bool]]) -> None:
-        self._sock = sock
-        self._limit = limit
-        self._is_whole = is_whole
-        self._loop = asyncio.get_running_loop()
-        self._answer: asyncio.Future[bytes] = self._loop.create_future()
-        self.heard = b""
-
-    async def run(self, request: bytes, deadline: float) -> bytes:
-        """
-        :raises OSError: the connection broke.
-        :raises DeadlinePassed: the answer was not whole in time.
-        """
-        self._sock.send(request)  # some hundred bytes at most: a fresh socket takes them whole
-        self._loop.add_reader(self._sock.fileno(), self._read)
-        try:
-            answer: bytes = await before(deadline, self._answer)
-            return answer
-        finally:
-            self._loop.remove_reader(self._sock.fileno())
-
-    def _read(self) -> None:
-        if self._answer.done():
-            return
-        try:
-            data = self._sock.recv(65536)
-        except (BlockingIOError, InterruptedError):
-            return
-        except OSError as error:
-            self._answer.set_exception(error)
-            return
-        self.heard += data
-        if not data or len(self.heard) > self._limit or (self._is_whole and self._is_whole(self.heard)):
-            self._answer.set_result(self.heard)

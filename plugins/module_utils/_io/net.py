@@ -3,14 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Addresses and TCP connections, each step with a deadline.
 
-A deadline is a time of the running loop. It is kept by one timer on one future, not by a task: reading some hundred
-members at once is mostly the price of such things.
+A deadline is a time of the running loop.
 """
 
 from __future__ import annotations
 
 import asyncio
-import errno
 import os
 import socket
 from dataclasses import dataclass
@@ -18,8 +16,6 @@ from typing import Any, Awaitable, Callable, Iterator, Optional, Sequence
 
 from .._model.errors import UnreachableError
 from .threads import to_thread
-
-_UNDER_WAY = (errno.EINPROGRESS, errno.EALREADY, errno.EWOULDBLOCK)
 
 
 class DeadlinePassed(Exception):
@@ -34,28 +30,25 @@ class Address:
     ip: str
     flow_and_scope: tuple[int, ...] = ()
 
-    def with_port(self, port: int) -> tuple[Any, ...]:
-        return (self.ip, port, *self.flow_and_scope)
-
     def text(self, port: int) -> str:
         return f"[{self.ip}]:{port}" if self.family == socket.AF_INET6 else f"{self.ip}:{port}"
 
 
-async def before(deadline: float, future: asyncio.Future[Any]) -> Any:
+async def before(deadline: float, work: Awaitable[Any]) -> Any:
+    """Return the result of the work, or cancel it and raise DeadlinePassed.
+
+    Unlike ``asyncio.wait_for``, this never loses a cancellation, and does not mistake a TimeoutError of the work for
+    its own.
     """
-    :returns: the future's result.
-    :raises DeadlinePassed: it had none in time.
-    """
-    timer = asyncio.get_running_loop().call_at(deadline, _expire, future)
+    future = asyncio.ensure_future(work)
     try:
-        return await future
+        await asyncio.wait([future], timeout=deadline - asyncio.get_running_loop().time())
+        if not future.done():
+            raise DeadlinePassed
+        return future.result()
     finally:
-        timer.cancel()
-
-
-def _expire(future: asyncio.Future[Any]) -> None:
-    if not future.done():
-        future.set_exception(DeadlinePassed())
+        if future.cancel():
+            await asyncio.wait([future])  # the loop has to release a socket before the caller closes it
 
 
 async def addresses_of(host: str, deadline: float, error: Callable[[str], UnreachableError]) -> list[Address]:
@@ -67,7 +60,7 @@ async def addresses_of(host: str, deadline: float, error: Callable[[str], Unreac
     if address:
         return [address]
     try:
-        return await _resolved(host, deadline)
+        return list(await before(deadline, to_thread(lambda: _look_up(host))))
     except DeadlinePassed:
         raise error(f"host {host!r}: the resolver did not answer in time") from None
     except OSError as failure:
@@ -80,11 +73,6 @@ def shared_out(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[
     now = asyncio.get_running_loop().time
     for index, address in enumerate(addresses):
         yield address, now() + (deadline - now()) / (len(addresses) - index)
-
-
-async def _resolved(host: str, deadline: float) -> list[Address]:
-    found: list[Address] = await before(deadline, to_thread(lambda: _look_up(host)))
-    return found
 
 
 def literal(host: str) -> Optional[Address]:
@@ -124,36 +112,15 @@ async def dial(address: Address, port: int, deadline: float) -> socket.socket:
     :raises OSError: nothing takes the connection.
     :raises DeadlinePassed: nothing answered in time.
     """
-    place = address.with_port(port)
     sock = socket.socket(address.family, socket.SOCK_STREAM)
     try:
         sock.setblocking(False)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        error = sock.connect_ex(place)
-        if error in _UNDER_WAY:
-            # A near peer has answered by now, and asking again is cheaper than a turn of the loop.
-            error = sock.connect_ex(place)
-        if error in _UNDER_WAY:
-            await _writable(sock, deadline)
-            error = sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
-        if error not in (0, errno.EISCONN):
-            raise OSError(error, os.strerror(error))
-    except BaseException:
+        place = (address.ip, port, *address.flow_and_scope)
+        await before(deadline, asyncio.get_running_loop().sock_connect(sock, place))
+    except BaseException as error:
         sock.close()
+        if isinstance(error, OSError) and error.errno:  # asyncio's text has the address in place of the cause
+            raise OSError(error.errno, os.strerror(error.errno)) from None
         raise
     return sock
-
-
-async def _writable(sock: socket.socket, deadline: float) -> None:
-    loop = asyncio.get_running_loop()
-    future: asyncio.Future[None] = loop.create_future()
-    loop.add_writer(sock.fileno(), _wake, future)  # a selector that gets the socket itself prints it, for each new one
-    try:
-        await before(deadline, future)
-    finally:
-        loop.remove_writer(sock.fileno())
-
-
-def _wake(future: asyncio.Future[None]) -> None:
-    if not future.done():
-        future.set_result(None)

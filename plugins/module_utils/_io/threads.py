@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import threading
 from concurrent.futures import Future, wait
 from typing import Any, Callable, TypeVar
@@ -52,25 +51,6 @@ def to_thread(function: Callable[[], T]) -> asyncio.Future[T]:
     """Start the work in a thread of its own.
 
     The loop's own threads are few, and the loop waits for them at its end, so that work which never ends would delay
-    other work and then the exit. The caller may cancel the future, set a result or an exception itself, and close the
-    loop before the work ends.
+    other work and then the exit. A caller that stops waiting cancels the future, and may then close the loop.
     """
-    loop = asyncio.get_running_loop()
-    future: asyncio.Future[T] = loop.create_future()
-
-    def deliver(done: Future[T]) -> None:
-        with contextlib.suppress(RuntimeError):  # the loop is closed, no caller waits any more
-            loop.call_soon_threadsafe(_copy, done, future)
-
-    in_a_thread(function).add_done_callback(deliver)
-    return future
-
-
-def _copy(done: Future[Any], future: asyncio.Future[Any]) -> None:
-    if future.done():
-        return
-    error = done.exception()
-    if error:
-        future.set_exception(error)
-    else:
-        future.set_result(done.result())
+    return asyncio.wrap_future(in_a_thread(function))

@@ -51,17 +51,12 @@ def test_a_loop_gets_what_the_thread_returns_or_raises() -> None:
     asyncio.run(both())
 
 
-@pytest.mark.parametrize("give_up", ["cancel", "set_exception"])
-def test_a_thread_that_nobody_waits_for_any_more_harms_nobody(give_up, caplog: pytest.LogCaptureFixture) -> None:
+def test_a_thread_that_nobody_waits_for_any_more_harms_nobody(caplog: pytest.LogCaptureFixture) -> None:
     leave = threading.Event()
 
     async def abandon(then) -> None:
         future = to_thread(lambda: leave.wait(PATIENCE))
-        if give_up == "cancel":
-            future.cancel()
-        else:
-            future.set_exception(OSError("too late"))
-            assert future.exception()
+        future.cancel()
         if then:
             then()
             # The thread ends after its outcome is handed over, or was to be.
