@@ -131,7 +131,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable, to_safe_group_name
 from ansible.template import trust_as_template
 
-from ..module_utils._model.nodes import COMPLETE, Discovery
+from ..module_utils._model.nodes import COMPLETE
 from ..module_utils._model.options import Source
 from ..plugin_utils._inventory.cluster_file import (
     TAKEN_NAMES,
@@ -151,7 +151,7 @@ from ..plugin_utils._inventory.source_options import (
     PluginError,
     digest_of,
     discovery_from,
-    plain,
+    nodes_with_warnings,
     source_from,
     without_secrets,
 )
@@ -251,7 +251,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         :raises PluginError: another inventory has a host of this name, whose tasks would now run on the control node.
         """
         known = self.inventory.hosts.get(topology)
-        if known and "topologies" in _groups_of(known):
+        if known and any(group.name == "topologies" for group in known.get_groups()):
             return
         if topology in self.inventory.groups:
             raise PluginError(
@@ -287,29 +287,20 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         for topology, answer in asked.items():
             discovery = self._try(topology, answer.result)
             if discovery is not None:
-                found[topology] = self._take(topology, discovery, keys[topology])
+                found[topology] = nodes_with_warnings(topology, discovery)
+                if (key := keys[topology]) and discovery.status == COMPLETE:
+                    self._cache[key] = {"nodes": found[topology]}
         return found
-
-    def _take(self, topology: str, discovery: Discovery, cache_key: str | None) -> list[dict[str, Any]]:
-        nodes: list[dict[str, Any]] = plain([node.as_dict() for node in discovery.nodes])
-        for note in discovery.notes:
-            self.display.warning(f"topology {topology!r}: {note}")
-        if discovery.status != COMPLETE:
-            reasons = "; ".join(discovery.reasons)
-            self.display.warning(f"topology {topology!r}: the discovery is {discovery.status}: {reasons}")
-        elif cache_key:
-            self._cache[cache_key] = {"nodes": nodes}
-        return nodes
 
     def _cache_key(self, path: str, topology: str, options: Mapping[str, Any]) -> str:
         """The secrets are no part of it, and not even looked up."""
-        params = without_secrets(self._templated(topology, without_secrets(options)))
+        params = without_secrets(self._templated(without_secrets(options)))
         return f"{self.get_cache_key(path)}_{digest_of(topology, params)}"
 
     def _source(self, topology: str, options: Mapping[str, Any]) -> Source:
-        return source_from(topology, self._templated(topology, options))
+        return source_from(topology, self._templated(options))
 
-    def _templated(self, topology: str, options: Mapping[str, Any]) -> dict[str, Any]:
+    def _templated(self, options: Mapping[str, Any]) -> dict[str, Any]:
         self.templar.available_variables = self._vars
         values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
         return dict(self.templar.template(values))
@@ -389,10 +380,6 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 def _set_vars(host: Host, variables: Mapping[str, Any]) -> None:
     for key, value in variables.items():
         host.set_variable(key, value)
-
-
-def _groups_of(host: Host) -> set[str]:
-    return {group.name for group in host.get_groups()}
 
 
 def _group_of(topology: str) -> str:

@@ -68,10 +68,8 @@ from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible.utils.display import Display
 
-from ..module_utils._model.nodes import COMPLETE
-from ..plugin_utils._inventory.source_options import PluginError, discovery_from, plain, source_from
+from ..plugin_utils._inventory.source_options import PluginError, discovery_from, nodes_with_warnings, source_from
 
 _OPTIONS = ("topology", "strategy", "config")
 
@@ -102,15 +100,7 @@ def _remove_client_files() -> None:
 def _discovered(params: dict[str, Any]) -> list[dict[str, Any]]:
     topology = str(params.pop("topology"))
     try:
-        discovery = discovery_from(source_from(topology, params))
+        return nodes_with_warnings(topology, discovery_from(source_from(topology, params)))
     except PluginError as error:
         problem = str(error)
-    else:
-        if discovery.status != COMPLETE:
-            reasons = "; ".join(discovery.reasons)
-            Display().warning(f"topology {topology!r}: the discovery is {discovery.status}: {reasons}")
-        for note in discovery.notes:
-            Display().warning(f"topology {topology!r}: {note}")
-        nodes: list[dict[str, Any]] = plain([node.as_dict() for node in discovery.nodes])
-        return nodes
     raise AnsibleLookupError(problem)

@@ -23,7 +23,7 @@ from .._model.errors import OptionError
 from .kubeconfig import Loaded, client_configuration, load_kubeconfig
 from .kubeconfig_files import KubeconfigSource, choose, source_of
 from .token_configuration import TokenConfiguration, load_service_account
-from .transport import context_of, digest_of, is_proxied, pool_of, require_urllib3
+from .transport import context_of, is_proxied, pool_of, require_urllib3, tls_digest
 
 USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -93,7 +93,7 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
     require_urllib3()
     _override(options, configuration)
     host = _checked_host(configuration.host)
-    digest = digest_of(configuration)
+    digest = tls_digest(configuration)
     tls = context_of(configuration) if host.startswith("https:") else None
     credentials = _credentials(configuration)
     return ApiConnection(
@@ -105,7 +105,7 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
         (("Accept", "application/json"), ("User-Agent", USER_AGENT), *credentials.items(), *loaded.headers),
         tuple(part for part in credentials.get("authorization", "").split(" ")[1:] if part),
         # If a file was replaced meanwhile, nobody knows which of the two it has.
-        digest if digest == digest_of(configuration) else object(),
+        digest if digest == tls_digest(configuration) else object(),
     )
 
 

@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import os
 import traceback
+from collections import ChainMap
 from dataclasses import dataclass
 from typing import Any, Iterator, Mapping, Optional, Sequence
 
@@ -89,7 +90,7 @@ def choose(source: KubeconfigSource, context: Optional[str]) -> Chosen:
     if all(file.is_empty for file in files):
         raise not_a_kubeconfig(source.paths, "it is empty")
     read = KubeconfigSource(tuple(file.path for file in files), source.must_exist)
-    merged = {kind: _merged(file.entries[kind] for file in files) for kind in _KINDS}
+    merged = {kind: ChainMap(*(dict(file.entries[kind]) for file in files)) for kind in _KINDS}
     current = next((file.current for file in files if file.current), "")
     name = _checked_context(read, context or current, merged["contexts"])
     try:
@@ -119,11 +120,9 @@ def _files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
         try:
             with open(path, "rb") as file:
                 content = file.read(_MAX_BYTES + 1)
-        except FileNotFoundError as error:
-            if source.must_exist:
-                raise OptionError(_OPTION, f"{path!r} can't be read: {error.strerror}") from None
-            continue
         except OSError as error:
+            if isinstance(error, FileNotFoundError) and not source.must_exist:
+                continue
             raise OptionError(_OPTION, f"{path!r} can't be read: {error.strerror}") from None
         try:
             yield _file(path, content)
@@ -132,13 +131,7 @@ def _files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
 
 
 def _file(path: str, content: bytes) -> _KubeconfigFile:
-    if len(content) > _MAX_BYTES:
-        raise MalformedError(f"it is larger than {_MAX_BYTES >> 20} MiB")
-    data = yaml_of(content)
-    if data is None:
-        data = {}
-    if not isinstance(data, dict):
-        raise MalformedError("it contains no mapping")
+    data = mapping_in(content, _MAX_BYTES)
     base = os.path.dirname(os.path.abspath(path))
     return _KubeconfigFile(
         path,
@@ -148,20 +141,25 @@ def _file(path: str, content: bytes) -> _KubeconfigFile:
     )
 
 
-def yaml_of(content: bytes) -> Any:
-    """Parse YAML. The error, a :class:`MalformedError`, quotes nothing of the content."""
+def mapping_in(content: bytes, max_bytes: int) -> dict[str, Any]:
+    """Parse a YAML file of kubectl. The error, a :class:`MalformedError`, quotes nothing of the content."""
+    if len(content) > max_bytes:
+        raise MalformedError(f"it is larger than {max_bytes >> 20} MiB")
     try:
         import yaml
     except ImportError:
         raise MissingLibraryError("PyYAML", traceback.format_exc()) from None
     try:
-        return yaml.safe_load(content)
+        data = yaml.safe_load(content)
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         place = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
         raise MalformedError(f"it is not YAML{place}") from None
     except (ValueError, TypeError, RecursionError):
         raise MalformedError("it is not YAML") from None
+    if data is not None and not isinstance(data, dict):
+        raise MalformedError("it contains no mapping")
+    return data or {}
 
 
 def _entries(items: Any, kind: str, key: str, base: str) -> Entries:
@@ -194,14 +192,6 @@ def _resolved(entry: Mapping[str, Any], base: str, what: str) -> Mapping[str, An
         if os.sep in command:  # otherwise it is searched on the PATH
             settings["exec"] = {**plugin, "command": os.path.normpath(os.path.join(base, command))}
     return settings
-
-
-def _merged(entries_of_files: Iterator[Entries]) -> Entries:
-    merged: dict[str, Optional[Mapping[str, Any]]] = {}
-    for entries in entries_of_files:
-        for name, entry in entries.items():
-            merged.setdefault(name, entry)
-    return merged
 
 
 def _checked_context(source: KubeconfigSource, name: str, contexts: Entries) -> str:

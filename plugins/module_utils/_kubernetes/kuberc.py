@@ -12,7 +12,7 @@ import os
 import shutil
 from typing import Any, Mapping, Optional
 
-from .kubeconfig_files import MalformedError, yaml_of
+from .kubeconfig_files import MalformedError, mapping_in
 
 _MAX_BYTES = 1024 * 1024
 
@@ -30,21 +30,12 @@ def why_not_allowed(command: str) -> Optional[str]:
         return None
     try:
         with open(path, "rb") as file:
-            problem = _refusal(command, _preferences(file.read(_MAX_BYTES + 1)))
+            problem = _refusal(command, mapping_in(file.read(_MAX_BYTES + 1), _MAX_BYTES))
     except OSError as error:
         problem = f"it cannot be read: {error.strerror}"
     except MalformedError as error:
         problem = str(error)
     return problem and f"{command!r} is not allowed by the kuberc {path!r}, since {problem}"
-
-
-def _preferences(content: bytes) -> Mapping[str, Any]:
-    if len(content) > _MAX_BYTES:
-        raise MalformedError(f"it is larger than {_MAX_BYTES >> 20} MiB")
-    preferences = yaml_of(content) or {}
-    if not isinstance(preferences, dict):
-        raise MalformedError("it contains no mapping")
-    return preferences
 
 
 def _refusal(command: str, preferences: Mapping[str, Any]) -> Optional[str]:

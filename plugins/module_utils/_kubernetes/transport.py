@@ -54,7 +54,7 @@ def context_of(configuration: Any) -> ssl.SSLContext:
     return context
 
 
-def digest_of(configuration: Any) -> bytes:
+def tls_digest(configuration: Any) -> bytes:
     """A digest of all that TLS is set up with. Files count by what they hold, since they are renewed in place."""
     files = (configuration.ssl_ca_cert, configuration.cert_file, configuration.key_file)
     settings = (configuration.verify_ssl, configuration.tls_server_name, getattr(configuration, "ca_cert_data", None))

@@ -31,12 +31,14 @@ OnMessage = Callable[[str], None]
 
 
 async def until_one_fails(watches: Iterable[Coroutine[Any, Any, None]]) -> None:
-    """Run them side by side until cancelled, or until another attempt of one would be pointless."""
+    """Run watches concurrently until cancelled, or until one raises, which ends the others.
+
+    The exception is raised as it is, not in an exception group: ansible-rulebook shows only the text of an exception,
+    and a group's text hides those in it.
+    """
     tasks = [asyncio.ensure_future(watch) for watch in watches]
     try:
-        finished, _others = await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
-        for task in finished:
-            task.result()
+        await asyncio.gather(*tasks)
     finally:
         for task in tasks:
             task.cancel()

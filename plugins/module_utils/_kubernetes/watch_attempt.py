@@ -116,20 +116,15 @@ class WatchAttempt:
         with translated_errors(connection, listing.what("watch"), listing.timeout):
             path = listing.watch_path(self.version, seconds)
             response = send(connection, path, urllib3.Timeout(connect=listing.timeout, read=whole))
-        with response:
             if response.status != 200:
-                raise self._refusal(connection, response)
+                with response:
+                    answer = read_answer(listing, response, MAX_BYTES, time.monotonic() + listing.timeout)
+                raise refusal(connection, self._config, listing, answer, "watch")
+        with response:
             self._abortable.allow(whole)
             self.opened_at = time.monotonic()
             self._opened()
             self._read(connection, response)
-
-    def _refusal(self, connection: ApiConnection, response: Any) -> Exception:
-        listing = self._listing
-        deadline = time.monotonic() + listing.timeout
-        with translated_errors(connection, listing.what("watch"), listing.timeout):
-            answer = read_answer(listing, response, MAX_BYTES, deadline)
-        return refusal(connection, self._config, listing, answer, "watch")
 
     def _read(self, connection: ApiConnection, response: Any) -> None:
         import urllib3

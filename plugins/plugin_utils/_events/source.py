@@ -9,7 +9,7 @@ import asyncio
 import logging
 import os
 import uuid
-from collections.abc import Coroutine, Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
 
@@ -18,13 +18,14 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ...module_utils._config.topology import AUTO
 from ...module_utils._config.values import duration_of
 from ...module_utils._io.threads import to_thread
+from ...module_utils._kubernetes.watch import until_one_fails
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ...module_utils._model.options import Source
 from ...module_utils._reconcile.pace import Pace, Retries, pace_of, wait_until_due
-from .._inventory.source_options import PluginError, discovery_from, masked, plain
+from .._inventory.source_options import PluginError, discovery_from, masked_error, plain
 from .membership_changes import LISTS_NOBODY, MembershipDiff, SourceEvent
-from .restarting_watch import NeverEndingWatch
+from .restarting_watch import keep_watching
 from .topologies import source_of_topology, sources_in
 
 SPEC: dict[str, dict[str, Any]] = {
@@ -64,19 +65,7 @@ async def emit_events(queue: Queue, args: Mapping[str, Any]) -> None:
     :raises PluginError: the arguments are wrong.
     """
     watchers = await to_thread(lambda: _watchers(queue, args))
-    await _side_by_side(watcher.go_on() for watcher in watchers)
-
-
-async def _side_by_side(coroutines: Iterable[Coroutine[Any, Any, None]]) -> None:
-    """Run them until one raises, which ends the others. Its exception is raised as it is, not in an exception group:
-    ansible-rulebook shows only the text, and a group's text hides those in it."""
-    tasks = [asyncio.ensure_future(coroutine) for coroutine in coroutines]
-    try:
-        await asyncio.gather(*tasks)
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+    await until_one_fails(watcher.go_on() for watcher in watchers)
 
 
 def _watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatcher]:
@@ -131,9 +120,8 @@ class TopologyWatcher:
             self._warn(warning)
         coroutines = [self._discover_repeatedly()]
         if self._timing.pace.watch:
-            watch = NeverEndingWatch(self._source, self._changed.set, self._warn)
-            coroutines.append(watch.go_on(self._timing.pace.pause(None)))
-        await _side_by_side(coroutines)
+            coroutines.append(keep_watching(self._source, self._changed.set, self._warn, self._timing.pace.pause(None)))
+        await until_one_fails(coroutines)
 
     async def _discover_repeatedly(self) -> None:
         now = asyncio.get_running_loop().time
@@ -180,4 +168,4 @@ class TopologyWatcher:
 
     def _warn(self, text: str) -> None:
         source = self._source
-        log.warning("%s", masked(source.topology, text, {"strategy": source.strategy, "config": source.config}))
+        log.warning("%s", masked_error(source.topology, text, {"strategy": source.strategy, "config": source.config}))

@@ -11,12 +11,16 @@ from hashlib import sha256
 from typing import Any, Callable, Iterator, Mapping, TypeVar
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible.utils.display import Display
 
 from ...module_utils._config.argument_spec import DISCOVERY_SPEC
 from ...module_utils._config.topology import source_of
+from ...module_utils._io.secrets import mask
+from ...module_utils._kubernetes.auth import target_of
 from ...module_utils._model.errors import ClusterError, OptionError
-from ...module_utils._model.nodes import FAILED, Discovery
+from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ...module_utils._model.options import Source
+from ...module_utils._model.suggestions import unknown_options
 from ...module_utils._strategies.registry import discover
 
 Spec = Mapping[str, Mapping[str, Any]]
@@ -42,11 +46,9 @@ def checked(topology: str, spec: Spec, params: Mapping[str, Any]) -> dict[str, A
     given = plain(params)
     result = ArgumentSpecValidator(spec).validate(given)
     if result.error_messages:
-        from ...module_utils._model.suggestions import unknown_options
-
         unknown = list(unknown_options(spec, given))
         hints = "".join(hint for _option, hint in unknown)
-        raise masked(topology, "; ".join(result.error_messages) + hints, params, unknown[0][0] if unknown else "")
+        raise masked_error(topology, "; ".join(result.error_messages) + hints, params, unknown[0][0] if unknown else "")
     valid: dict[str, Any] = result.validated_parameters
     return valid
 
@@ -69,8 +71,17 @@ def discovery_from(source: Source) -> Discovery:
     params = {"strategy": source.strategy, "config": source.config}
     found = _translated(source.topology, params, lambda: discover(source))
     if found.status == FAILED:
-        raise masked(source.topology, f"the discovery failed: {'; '.join(found.reasons)}", params)
+        raise masked_error(source.topology, f"the discovery failed: {'; '.join(found.reasons)}", params)
     return found
+
+
+def nodes_with_warnings(topology: str, discovery: Discovery) -> list[dict[str, Any]]:
+    """Return the nodes as plain data. Show a warning for each note, and if the discovery is not complete."""
+    for note in discovery.notes:
+        Display().warning(f"topology {topology!r}: {note}")
+    if discovery.status != COMPLETE:
+        Display().warning(f"topology {topology!r}: the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
+    return [plain(node.as_dict()) for node in discovery.nodes]
 
 
 def plain(value: Any) -> Any:
@@ -78,11 +89,8 @@ def plain(value: Any) -> Any:
     return json.loads(json.dumps(value, default=str))
 
 
-def masked(topology: str, problem: str, params: Mapping[str, Any], option: str = "") -> PluginError:
+def masked_error(topology: str, problem: str, params: Mapping[str, Any], option: str = "") -> PluginError:
     """An error for the user, in which the secrets of ``params`` are masked."""
-    # Only a failure needs it.
-    from ...module_utils._io.secrets import mask
-
     secrets = {str(value) for _path, value in secrets_in(DISCOVERY_SPEC, params) if value not in (None, "")}
     return PluginError(mask(f"topology {str(topology)!r}: {problem}", secrets), option)
 
@@ -121,8 +129,6 @@ def digest_of(topology: str, params: Mapping[str, Any]) -> str:
 
 def _api_server(config: Mapping[str, Any]) -> Any:
     """What a kubeconfig or the environment says of it; None if that is wrong, which the discovery reports."""
-    from ...module_utils._kubernetes.auth import target_of
-
     try:
         return target_of(defaultdict(lambda: None, config))
     except (ClusterError, TypeError, ValueError):
@@ -140,4 +146,4 @@ def _translated(topology: str, params: Mapping[str, Any], function: Callable[[],
         problem = str(error)
     except Exception as error:  # one topology's failure must not hide the others
         problem = f"unexpected {type(error).__name__}: {error}"
-    raise masked(topology, problem, params, option)
+    raise masked_error(topology, problem, params, option)

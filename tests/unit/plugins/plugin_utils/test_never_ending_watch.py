@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import pace
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events import restarting_watch as _never_ending_watch
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import NeverEndingWatch
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import keep_watching
 
 SOURCE = source_of({"topology": "chat", "strategy": "static", "config": {"nodes": []}})
 _SOON = 30
@@ -38,7 +38,7 @@ def _told_until(monkeypatch: pytest.MonkeyPatch, times: int, begin: Begin) -> li
 
     async def run() -> None:
         monkeypatch.setattr(_never_ending_watch, "watch", watch)
-        watching = asyncio.ensure_future(NeverEndingWatch(SOURCE, lambda: None, told.append).go_on(RARELY))
+        watching = asyncio.ensure_future(keep_watching(SOURCE, lambda: None, told.append, RARELY))
         await asyncio.wait_for(enough.wait(), _SOON)
         await asyncio.sleep(0)
         watching.cancel()
