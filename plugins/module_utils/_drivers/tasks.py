@@ -18,6 +18,7 @@ from .._model.plan import PRUNE, Action, Stage
 from .._rules.base import Rules
 from .base import Driver, Problems, Report, report_problems
 
+CONNECT, DISCONNECT = "connect", "disconnect"
 LOOKS = 5
 """How many times the views are read until they show an action."""
 PAUSE = 1.0
@@ -32,12 +33,8 @@ class Tasks:
         """Wait ``pause`` seconds, then run the tasks that list the members."""
         raise NotImplementedError
 
-    def connect(self, actions: Sequence[Action]) -> Problems:
-        """Run the connect tasks once for each action."""
-        raise NotImplementedError
-
-    def disconnect(self, actions: Sequence[Action]) -> Problems:
-        """Run the disconnect tasks once for each action."""
+    def change(self, step: str, actions: Sequence[Action]) -> Problems:
+        """Run the tasks of the step, CONNECT or DISCONNECT, once for each action."""
         raise NotImplementedError
 
 
@@ -75,11 +72,11 @@ class TaskDriver(Driver):
         if stage[0].kind == PRUNE:
             report_problems(await self._prune(stage, desired), report)
         else:
-            report_problems(self._tasks.connect(stage), report)
+            report_problems(self._tasks.change(CONNECT, stage), report)
 
     async def _prune(self, actions: Stage, desired: Sequence[Node]) -> Problems:
         """Run the disconnect tasks. The views decide whether a prune worked, whatever the tasks report."""
-        problems = self._tasks.disconnect(actions)
+        problems = self._tasks.change(DISCONNECT, actions)
         gone = frozenset(action.node for action in actions)
         seen = await self.settle(desired, lambda _name: True, lambda seen: not _listing(seen, gone, gone))
         return {action: _prune_problem(action, problems[action], seen, gone) for action in actions}

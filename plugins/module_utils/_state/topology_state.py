@@ -10,7 +10,7 @@ from typing import Callable, NamedTuple, Optional, Sequence
 
 from .._model.options import Topology
 from .._model.results import MemorySeen
-from .absence import AbsenceTracker
+from .absence_tracker import AbsenceTracker
 from .claims import ForeignClaims, ReadClaims, read_claims
 from .clock import Moment, now, utc
 from .directory import StateError, folder_of

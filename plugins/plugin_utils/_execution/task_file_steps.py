@@ -29,7 +29,7 @@ from ...module_utils._rules.base import Rules
 from ...module_utils._state.replay import Replay
 from ...module_utils._state.topology_state import open_state
 
-DISCOVER, LIST, CONNECT, DISCONNECT = "discover", "list", "connect", "disconnect"
+DISCOVER, LIST = "discover", "list"
 END, FAIL = "end", "fail"
 
 MOST_STEPS = 200
@@ -135,13 +135,7 @@ class _Logged(Tasks):
                 f"the tasks that list said nothing usable, {self._record.changed_clause}: {error}"
             ) from error
 
-    def connect(self, actions: Sequence[Action]) -> dict[Action, str | None]:
-        return self._do(CONNECT, actions)
-
-    def disconnect(self, actions: Sequence[Action]) -> dict[Action, str | None]:
-        return self._do(DISCONNECT, actions)
-
-    def _do(self, step: str, actions: Sequence[Action]) -> dict[Action, str | None]:
+    def change(self, step: str, actions: Sequence[Action]) -> dict[Action, str | None]:
         entry = self._next(step, actions=[self._described(step, action) for action in actions])
         return dict(zip(actions, entry["problems"], strict=True))
 

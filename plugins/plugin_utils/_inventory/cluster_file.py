@@ -18,9 +18,12 @@ from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
-from ...module_utils._config.topology import fail_on_of, watch_of
+from ...module_utils._config.topology import check_taken, fail_on_of, watch_of
+from ...module_utils._drivers import registry as drivers
+from ...module_utils._drivers import tasks
 from ...module_utils._model.errors import OptionError
 from ...module_utils._model.options import CALLS, check_known, check_own
+from ...module_utils._model.suggestions import did_you_mean
 from ...module_utils._strategies import registry as strategies
 from .source_options import PluginError, secrets_in
 
@@ -105,7 +108,7 @@ def check_keys(topology: str, options: Any) -> None:
         _check_chosen(options, _literals(options))
     except OptionError as error:
         raise PluginError(f"topology {topology!r}: {error}", error.option) from None
-    for key, option in {**TOPOLOGY_SPEC, **_OF_THE_ROLE}.items():
+    for key, option in TOPOLOGY_KEYS.items():
         if "options" in option and isinstance(options.get(key), Mapping):
             _check_keys(topology, f"{key}.", options[key], option["options"])
 
@@ -128,18 +131,12 @@ def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     fail_on = known.get("fail_on") or ()
     fail_on_of([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASKS):
-        from ...module_utils._config.topology import check_taken
-        from ...module_utils._drivers.tasks import OPTIONS
-
-        check_taken("tasks in the place of a driver", OPTIONS, known)
+        check_taken("tasks in the place of a driver", tasks.OPTIONS, known)
     elif any(options.get(key) for key in _OF_DRIVERS):
         _check_driver(options, known)
 
 
 def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
-    from ...module_utils._config.topology import check_taken
-    from ...module_utils._drivers import registry as drivers
-
     driver = DEFAULT_DRIVER if options.get("driver") is None else known["driver"]
     if driver is not None:
         check_known("driver", driver, drivers.NAMES)
@@ -173,8 +170,6 @@ def _check_keys(topology: str, prefix: str, given: Mapping[str, Any], known: Map
 
 def not_an_option(key: Any, known: Collection[str], prefix: str = "") -> str:
     """The message about an unknown key."""
-    from ...module_utils._model.suggestions import did_you_mean
-
     hint = did_you_mean(str(key), known, prefix)
     return f"{key}: is not an option" + (hint or f" (the options: {', '.join(sorted(known))})")
 

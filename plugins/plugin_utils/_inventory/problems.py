@@ -84,15 +84,11 @@ class InventoryProblems:
 
 def _inside(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | None:
     if isinstance(node, yaml.MappingNode):
-        return next((_line(name, value) for name, value in node.value if name.value == key), None)
+        return next(((name.start_mark.line + 1, value) for name, value in node.value if name.value == key), None)
     if isinstance(node, yaml.SequenceNode) and key.isdecimal() and int(key) < len(node.value):
         entry = node.value[int(key)]
-        return _line(entry, entry)
+        return entry.start_mark.line + 1, entry
     return None
-
-
-def _line(name: yaml.Node, value: yaml.Node) -> tuple[int, yaml.Node]:
-    return name.start_mark.line + 1, value
 
 
 def _ends_with_all_topologies() -> bool:

@@ -41,22 +41,31 @@ def content_of(text: str) -> Any:
     :returns: None for what is no YAML.
     """
     try:
-        return yaml.load(text, Loader=_Loader)  # noqa: S506 (a safe one)
+        return yaml.load(text, Loader=_FastLoader)  # noqa: S506 (a safe one)
     except (yaml.YAMLError, ValueError):  # the latter for a date that no calendar has
         return None
 
 
-class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
-    """Knows Ansible's own tags, which other values in the file may have."""
+class VaultEncrypted(str):
+    """A value that is encrypted with Ansible Vault inside a file."""
+
+
+class TagLoader(yaml.SafeLoader):
+    """Knows Ansible's own tags, which values in the file may have."""
+
+
+class _FastLoader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
+    """The same in C, whose errors are less exact."""
 
 
 def _untagged(loader: Any, node: yaml.Node) -> Any:
     if isinstance(node, yaml.ScalarNode):
-        return loader.construct_scalar(node)
+        return (str if node.tag == "!unsafe" else VaultEncrypted)(loader.construct_scalar(node))
     if isinstance(node, yaml.SequenceNode):
         return loader.construct_sequence(node, deep=True)
     return loader.construct_mapping(node, deep=True)
 
 
 for _tag in ("!vault", "!vault-encrypted", "!unsafe"):
-    _Loader.add_constructor(_tag, _untagged)
+    TagLoader.add_constructor(_tag, _untagged)
+    _FastLoader.add_constructor(_tag, _untagged)

@@ -11,14 +11,14 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from fnmatch import fnmatchcase
-from functools import cache, lru_cache
+from functools import lru_cache
 from typing import Any
 
 from ansible.utils.display import Display
 
 from ...module_utils._config.values import list_of
 from ...module_utils._model.suggestions import SLIP, edits, nearest
-from .cluster_file import FACTS_SPEC, TOPOLOGY_KEYS
+from .cluster_file import TOPOLOGY_KEYS
 
 OWN = "topology_own_variables"
 
@@ -63,6 +63,7 @@ WORDS: Mapping[str, frozenset[str]] = {
 _TOPOLOGY = "topology"
 _PREFIX = f"{_TOPOLOGY}_"
 _HUMP = re.compile(r"(?<=[a-z0-9])(?=[A-Z])")
+_NESTED_KEYS = {key: TOPOLOGY_KEYS[key]["options"] for key in ("policy", "config", "driver_config", "facts")}
 _DICTIONARIES = "|".join(key for key, option in TOPOLOGY_KEYS.items() if option["type"] == "dict")
 _INSIDE = re.compile(rf"(?P<option>{_DICTIONARIES})(?P<joint>[._])(?P<key>.+)")
 """A key of an option, by a dotted path or in one word."""
@@ -143,23 +144,12 @@ def _problem_of_topology(name: str) -> str | None:
         return f"is not a variable of a topology; did you mean {_PREFIX}{meant}?"
     if slips:
         return None
-    for option, keys in _nested_keys().items():
+    for option, keys in _NESTED_KEYS.items():
         key = rest.removeprefix(f"{option}_")
         # An ignored key of the policy can cost a member, so its near misses count too.
         if meant := _near_miss(key, keys, SLIP if option == "policy" or key != rest else 0):
             return _wrong_level(option, meant)
     return None
-
-
-@cache
-def _nested_keys() -> Mapping[str, Collection[str]]:
-    """Return the keys of each option that is a dictionary. This loads the options of all strategies and drivers."""
-    from ...module_utils._config.argument_spec import TOPOLOGY_SPEC
-
-    return {
-        **{key: TOPOLOGY_SPEC[key]["options"] for key in ("policy", "config", "driver_config")},
-        "facts": FACTS_SPEC,
-    }
 
 
 def _wrong_level(option: str, key: str) -> str:

@@ -20,6 +20,7 @@ from ...module_utils._kubernetes.resources import RESOURCES, is_label
 from ...module_utils._model.errors import OptionError
 from ...module_utils._strategies import registry as strategies
 from .._inventory.cluster_file import check_keys, check_name
+from .._inventory.raw_text import TagLoader, VaultEncrypted
 from .._inventory.source_options import PluginError, secrets_in
 
 Roles = dict[str, list[dict[str, list[str]]]]
@@ -28,27 +29,6 @@ _TEMPLATE = re.compile(r"\{\{|\{%")
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
 _WAY_OUT = "set schedule_kubernetes_roles to the rights of the schedule in each namespace"
 _ROUNDS = 100_000
-
-
-class _VaultEncrypted(str):
-    """A value that is encrypted with Ansible Vault inside a file."""
-
-
-class _Loader(yaml.SafeLoader):
-    """Knows the tags that Ansible knows."""
-
-
-def _encrypted(loader: yaml.SafeLoader, node: yaml.ScalarNode) -> _VaultEncrypted:
-    return _VaultEncrypted(loader.construct_scalar(node))
-
-
-def _unsafe(loader: yaml.SafeLoader, node: yaml.ScalarNode) -> str:
-    return str(loader.construct_scalar(node))
-
-
-_Loader.add_constructor("!vault", _encrypted)
-_Loader.add_constructor("!vault-encrypted", _encrypted)
-_Loader.add_constructor("!unsafe", _unsafe)
 
 
 def topologies_of(files: Mapping[str, str]) -> dict[str, dict[str, Any]]:
@@ -139,7 +119,7 @@ def _topologies_in(file: str, text: str) -> Iterator[tuple[str, Any]]:
             " the values in it, or give them as schedule_secrets"
         )
     try:
-        content = yaml.load(text, _Loader)  # noqa: S506 - a safe one
+        content = yaml.load(text, TagLoader)  # noqa: S506 - a safe one
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         where = f"line {mark.line + 1}: " if mark else ""
@@ -159,7 +139,7 @@ def _topologies_in(file: str, text: str) -> Iterator[tuple[str, Any]]:
 
 def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
     for path, value in secrets_in(TOPOLOGY_SPEC, options):
-        if not isinstance(value, _VaultEncrypted) and not _is_template(value):
+        if not isinstance(value, VaultEncrypted) and not _is_template(value):
             raise PluginError(
                 f"{subject}: {'.'.join(path)}: is in the clear (not shown), and would be in a ConfigMap; give it in"
                 " schedule_secrets and read it from there, as in"
@@ -247,4 +227,4 @@ def _untold(subject: str, option: str) -> PluginError:
 
 def _is_template(value: Any) -> bool:
     """Whether it is a template, or a secret that can only be read in the pod."""
-    return isinstance(value, str) and (isinstance(value, _VaultEncrypted) or bool(_TEMPLATE.search(value)))
+    return isinstance(value, str) and (isinstance(value, VaultEncrypted) or bool(_TEMPLATE.search(value)))

@@ -42,15 +42,14 @@ def tls_of(driver_config: Mapping[str, Any]) -> Optional[Tls]:
     context.check_hostname = False  # checked later, by the rules that members use among themselves
     if not options["validate_certs"]:
         context.verify_mode = ssl.CERT_NONE
-    files = _Files(options)
     if options["ca_cert"] is not None:
-        context.load_verify_locations(cadata=files.certificates("ca_cert"))
+        context.load_verify_locations(cadata=_certificates(options, "ca_cert"))
     elif options["validate_certs"]:
         context.load_default_certs(ssl.Purpose.SERVER_AUTH)
     if options["client_cert"] is not None:
-        files.load_own(context)
+        _load_own(options, context)
     elif options["client_key"] is not None:
-        raise files.error("client_cert", "is required by client_key")
+        raise _error("client_cert", "is required by client_key")
     return Tls(context, options["check_hostname"] and options["validate_certs"], options["client_cert"] is not None)
 
 
@@ -58,56 +57,53 @@ class _EncryptedKey(Exception):
     pass
 
 
-class _Files:
-    def __init__(self, options: Mapping[str, Any]) -> None:
-        self._options = options
+def _error(key: str, problem: str) -> OptionError:
+    return OptionError(f"driver_config.tls.{key}", problem)
 
-    def error(self, key: str, problem: str) -> OptionError:
-        return OptionError(f"driver_config.tls.{key}", problem)
 
-    def certificates(self, key: str) -> str:
-        """Return the text of a file that contains at least one certificate."""
-        text = self._text(key)
-        try:
-            ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text)
-        except (ssl.SSLError, ValueError):
-            raise self.error(key, f"{self._options[key]!r} contains no valid certificate in PEM form") from None
-        return text
+def _certificates(options: Mapping[str, Any], key: str) -> str:
+    """Return the text of a file that contains at least one certificate."""
+    text = _text(options, key)
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text)
+    except (ssl.SSLError, ValueError):
+        raise _error(key, f"{options[key]!r} contains no valid certificate in PEM form") from None
+    return text
 
-    def load_own(self, context: ssl.SSLContext) -> None:
-        text = self.certificates("client_cert")
-        key = "client_cert" if self._options["client_key"] is None else "client_key"
-        if _PRIVATE_KEY not in (self._text(key) if key == "client_key" else text):
-            problem = f"{self._options[key]!r} contains no private key in PEM form"
-            raise self.error(key, problem if key == "client_key" else f"{problem}, and there is no client_key")
-        try:
-            context.load_cert_chain(self._options["client_cert"], self._options["client_key"], _no_passphrase)
-        except _EncryptedKey:
-            problem = (
-                "is encrypted, and a passphrase is not supported: give a key without one that only its user can read"
-            )
-        except OSError as error:
-            reason = getattr(error, "reason", None) or error.strerror or "no reason given"
-            if reason == "KEY_VALUES_MISMATCH":
-                problem = f"is not the key of the certificate in {self._options['client_cert']!r}"
-            else:
-                problem = f"cannot be used: {reason.lower().replace('_', ' ')}"
+
+def _load_own(options: Mapping[str, Any], context: ssl.SSLContext) -> None:
+    text = _certificates(options, "client_cert")
+    key = "client_cert" if options["client_key"] is None else "client_key"
+    if _PRIVATE_KEY not in (_text(options, key) if key == "client_key" else text):
+        problem = f"{options[key]!r} contains no private key in PEM form"
+        raise _error(key, problem if key == "client_key" else f"{problem}, and there is no client_key")
+    try:
+        context.load_cert_chain(options["client_cert"], options["client_key"], _no_passphrase)
+    except _EncryptedKey:
+        problem = "is encrypted, and a passphrase is not supported: give a key without one that only its user can read"
+    except OSError as error:
+        reason = getattr(error, "reason", None) or error.strerror or "no reason given"
+        if reason == "KEY_VALUES_MISMATCH":
+            problem = f"is not the key of the certificate in {options['client_cert']!r}"
         else:
-            return
-        raise self.error(key, f"the key in {self._options[key]!r} {problem}")
+            problem = f"cannot be used: {reason.lower().replace('_', ' ')}"
+    else:
+        return
+    raise _error(key, f"the key in {options[key]!r} {problem}")
 
-    def _text(self, key: str) -> str:
-        path = self._options[key]
-        try:
-            with open(path, "rb") as file:
-                content = file.read(_MAX_BYTES + 1)
-        except FileNotFoundError:
-            raise self.error(key, f"there is no file {path!r}") from None
-        except (OSError, ValueError) as error:
-            raise self.error(key, f"cannot read {path!r}: {getattr(error, 'strerror', None) or error}") from None
-        if len(content) > _MAX_BYTES:
-            raise self.error(key, f"{path!r} is too large, {_MAX_BYTES} bytes is the limit")
-        return content.decode("ascii", "ignore")  # there may be comments in any language between the certificates
+
+def _text(options: Mapping[str, Any], key: str) -> str:
+    path = options[key]
+    try:
+        with open(path, "rb") as file:
+            content = file.read(_MAX_BYTES + 1)
+    except FileNotFoundError:
+        raise _error(key, f"there is no file {path!r}") from None
+    except (OSError, ValueError) as error:
+        raise _error(key, f"cannot read {path!r}: {getattr(error, 'strerror', None) or error}") from None
+    if len(content) > _MAX_BYTES:
+        raise _error(key, f"{path!r} is too large, {_MAX_BYTES} bytes is the limit")
+    return content.decode("ascii", "ignore")  # there may be comments in any language between the certificates
 
 
 def _no_passphrase() -> NoReturn:

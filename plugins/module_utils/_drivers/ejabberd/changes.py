@@ -59,8 +59,11 @@ _JOIN_IF_BLANK = if_true(
 )
 _LOCK = tuple_of(atom("selfheal_cluster_join"), call("erlang", "self"))
 _JOIN_ALONE = call("global", "trans", _LOCK, fun(_JOIN_IF_BLANK), _ITSELF, integer(0))
-# What ejabberd_cluster:leave does. That of ejabberd 26.07 deletes the database while Mnesia runs, which refuses it, so
-# that the node would be a member again as soon as it is started.
+"""A node checks its own state and joins, in one step. It takes a lock without waiting for it: two concurrent runs must
+not both delete the node's database."""
+
+# The node deletes its database and halts, so it cannot respond. ejabberd_cluster:leave of 26.07 deletes the database
+# while Mnesia runs, which refuses it, so that the node would be a member again as soon as it is started.
 _LEAVE = if_true(
     operation("=/=", RUNNING, _ITSELF),
     block(
@@ -104,7 +107,7 @@ class Joiner:
 
     async def _join(self, node: Node, member: Node) -> Optional[str]:
         await self._members.view(member)  # Joining a member that does not run returns ok and does nothing.
-        answer = await self._members.call(node.name, join_call(member.name), _JOIN)
+        answer = await self._members.call(node.name, evaluation(_JOIN_ALONE, {"Member": Atom(member.name)}), _JOIN)
         problem = join_problem(answer)
         if problem:
             return problem
@@ -192,21 +195,13 @@ class Leaver:
     async def _call_leave_or_forget(self, action: Action) -> Optional[str]:
         try:
             if action.observer == action.node:
-                return leave_problem(await self._members.call(action.node, leave_call()))
+                return leave_problem(await self._members.call(action.node, evaluation(_LEAVE, {})))
             answer = await self._members.call(str(action.observer), forget_call(action.node))
             return forget_problem(answer)
         except ConnectionLost as error:
             return None if action.observer == action.node else error.reason
         except (UnreachableError, BadRpc) as error:
             return error.reason
-
-
-def join_call(member: str) -> RemoteCall:
-    """Build the call in which a node checks its own state and joins, in one step.
-
-    The call takes a lock without waiting for it: two concurrent runs must not both delete the node's database.
-    """
-    return evaluation(_JOIN_ALONE, {"Member": Atom(member)})
 
 
 def join_problem(answer: Any) -> Optional[str]:
@@ -218,11 +213,6 @@ def join_problem(answer: Any) -> Optional[str]:
     if answer == "ok":
         return None
     return f"ejabberd_cluster:join gave {_kind_of(answer)}; ejabberd may be stopped there now"
-
-
-def leave_call() -> RemoteCall:
-    """Build the call in which a node deletes its database and halts, so that it cannot respond."""
-    return evaluation(_LEAVE, {})
 
 
 def leave_problem(answer: Any) -> str:

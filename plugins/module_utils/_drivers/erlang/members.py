@@ -23,7 +23,7 @@ from ..common.beam.query import ViewQuery, returned
 from .fence import FencedOpener
 from .mfa import Mfa
 from .table_probe import table_call, table_in
-from .view import State, StateQuery, view_of
+from .view import MemberState, StateQuery, view_of
 
 _SERVER_TIMEOUT = 2.0
 """Seconds for a member's ``global`` or RabbitMQ to respond. After that the member is read without that server, and
@@ -32,7 +32,7 @@ does not count as unresponsive."""
 
 @dataclass
 class Mesh:
-    """What the views so far show about the mesh. A flag is set as soon as one member has it, see :class:`State`.
+    """What the views so far show about the mesh. A flag is set as soon as one member has it, see :class:`MemberState`.
 
     ``rejoined``: the nodes that this run made leave and rejoin.
     """
@@ -91,14 +91,14 @@ class _MeshQuery(ViewQuery):
         peers = names_in(listing, "list_nodes") - {connection.own_name, connection.name}
         return View(connection.name, peers, stopping=state.stopping, table=await self._read_table(connection, state))
 
-    def _record_state(self, answer: CallResult) -> State:
+    def _record_state(self, answer: CallResult) -> MemberState:
         state = self._query.parse(returned(answer))
         self._mesh.global_mesh |= state.global_mesh
         self._mesh.exclusive |= state.exclusive
         self._mesh.by_hand |= state.by_hand
         return state
 
-    async def _read_table(self, connection: NodeConnection, state: State) -> Optional[TableReport]:
+    async def _read_table(self, connection: NodeConnection, state: MemberState) -> Optional[TableReport]:
         if not state.may_have_table:
             return None
         (answer,) = await connection.call_all([table_call(self._server_timeout)], self._timeout)

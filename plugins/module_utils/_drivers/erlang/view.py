@@ -80,7 +80,7 @@ class StateQuery:
         names = [Atom(name) for name in sorted(self.desired)]
         return evaluation(expression, {"Desired": names, "Milliseconds": self._milliseconds})
 
-    def parse(self, answer: Any) -> State:
+    def parse(self, answer: Any) -> MemberState:
         """Parse a member's answer.
 
         :raises UnreachableError: the answer is malformed.
@@ -94,7 +94,7 @@ class StateQuery:
             peers |= names_in(extra, "nodes(visible)")
         is_hidden = isinstance(hidden_flag, tuple) and hidden_flag[:1] == ("ok",)
         global_mesh = connects_all != ("ok", "false") and not is_hidden
-        return State(
+        return MemberState(
             visible=peers,
             # The same object where possible: with thousands of members these sets take most of the memory.
             synced=peers - names_in(unsynced, "get_synced") if unsynced else peers,
@@ -109,7 +109,7 @@ class StateQuery:
         )
 
 
-class State(NamedTuple):
+class MemberState(NamedTuple):
     """One member's answer. ``global_mesh``: it links itself to all nodes that its peers are linked to. ``exclusive``:
     it also prevents overlapping partitions. ``by_hand``: a link that was lost, or any, is only made if somebody asks
     for it. ``synced``: the visible peers with which its ``global`` has synchronised.
@@ -128,7 +128,7 @@ class State(NamedTuple):
 
 
 def view_of(
-    observer: str, state: State, desired: frozenset[str], own_name: str, table: Optional[TableReport], busy: bool
+    observer: str, state: MemberState, desired: frozenset[str], own_name: str, table: Optional[TableReport], busy: bool
 ) -> View:
     """The peers are the visible nodes, and those hidden nodes that are desired: other hidden nodes are shells and
     controllers like us. To a hidden member all its peers are hidden."""

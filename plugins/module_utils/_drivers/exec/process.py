@@ -58,7 +58,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
         self.output = bytearray()
         self._errors = bytearray()
         self._gone = loop.create_future()
-        self._open = {1, 2}
+        self._is_complete = False
         self._transport: Optional[asyncio.SubprocessTransport] = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -72,14 +72,13 @@ class _RunningCommand(asyncio.SubprocessProtocol):
             if self._too_much():
                 self._end()
 
-    def pipe_connection_lost(self, fd: int, exc: Optional[Exception]) -> None:
-        self._open.discard(fd)
-        self._check()
+    def connection_lost(self, exc: Optional[Exception]) -> None:
+        """Called once the process is gone and both of its pipes are closed."""
+        self._is_complete = True
+        self._end()
 
     def process_exited(self) -> None:
-        if not self._gone.done():
-            self._gone.set_result(None)
-        self._check()
+        self._gone.set_result(None)
 
     def unfinished(self) -> str:
         if self._gone.done():
@@ -101,7 +100,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
         """Kill what still runs. Safe to call twice."""
         if self._transport is None:
             return
-        if self._open or not self._gone.done():
+        if not self._is_complete:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(self._transport.get_pid(), signal.SIGKILL)
         try:
@@ -112,10 +111,6 @@ class _RunningCommand(asyncio.SubprocessProtocol):
 
     def _too_much(self) -> bool:
         return len(self.output) > MOST_OUTPUT
-
-    def _check(self) -> None:
-        if self._gone.done() and not self._open:
-            self._end()
 
     def _end(self) -> None:
         if not self.ended.done():
