@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # For monitors. The exit code is 0 if every topology is whole, 2 if one is not, and 4 if the state of one is unknown.
 - name: Read all topologies
-  hosts: "{{ 'run' | selfheal.cluster.playbook_hosts }}"
+  hosts: "{{ 'run' | selfheal.cluster.play_hosts }}"
   gather_facts: false
   # Other strategies ignore run_once.
   strategy: ansible.builtin.linear
@@ -15,7 +15,7 @@
       ansible.builtin.import_tasks: tasks/run.yml
 
 - name: Check
-  hosts: "{{ 'report' | selfheal.cluster.playbook_hosts(__playbook_allowed) }}"
+  hosts: "{{ 'report' | selfheal.cluster.play_hosts(__playbook_allowed) }}"
   gather_facts: false
   vars:
     __playbook_allowed: "{{ (check_allow.split(',') if check_allow | default([]) is string else check_allow | default([])) | map('trim') | select }}"

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Converge
-  hosts: "{{ 'run' | selfheal.cluster.playbook_hosts | selfheal.cluster.interruptible }}"
+  hosts: "{{ 'run' | selfheal.cluster.play_hosts | selfheal.cluster.interruptible }}"
   gather_facts: false
   # Other strategies ignore run_once.
   strategy: ansible.builtin.linear

@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Let no run change the clusters for a time: -e for=2h -e why=upgrade; -e for=0 ends it
 - name: Pause each topology
-  hosts: "{{ 'run' | selfheal.cluster.playbook_hosts }}"
+  hosts: "{{ 'run' | selfheal.cluster.play_hosts }}"
   gather_facts: false
   tasks:
     - name: Begin or end the pause

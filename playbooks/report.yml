@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The end of the playbooks converge and status. It is a separate play, so that it starts when all topologies are done.
 - name: Report
-  hosts: "{{ 'report' | selfheal.cluster.playbook_hosts }}"
+  hosts: "{{ 'report' | selfheal.cluster.play_hosts }}"
   gather_facts: false
   tasks:
     - name: Show all topologies

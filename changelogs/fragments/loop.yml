@@ -5,7 +5,8 @@
 minor_changes:
   - >-
     Playbook ``selfheal.cluster.converge`` - converges all topologies side by side in one process. Each host gets its own
-    ``converge_result`` and its own line in the recap. With ``converge_together=false`` each has a task of its own. If that process is killed, the results of those that were done are kept.
+    ``converge_result`` and its own line in the recap. With ``converge_together=false`` each has a task of its own.
+    If that process is killed, the results of those that were done are kept.
   - Playbooks ``selfheal.cluster.status`` and ``selfheal.cluster.check`` - read all topologies in one process too.
   - >-
     Module ``membership``, role ``converge`` - with ``duration`` one run continues for a time. It keeps its connections, follows each change of a Kubernetes

@@ -234,8 +234,18 @@ def _artifacts(block: Block, ansible: Ansible) -> None:
 
 
 def _picture(block: Block, ansible: Ansible) -> None:
-    for word in ("discover", "observe", "plan", "stage by stage"):
-        assert re.search(rf"│ +{word} *[│├]", block.text), word
+    """Its first steps are those of the playbooks."""
+    tasks = yaml.safe_load((ROOT / "playbooks" / "tasks" / "run.yml").read_text())[0]["block"]
+    assert [bool(task.get("run_once")) for task in tasks] == [True, False]
+    assert re.search("one task runs all .* one task per host", block.text)
+
+
+def _debug_log(block: Block, ansible: Ansible) -> None:
+    """Each line fits a format that the collection logs."""
+    source = (ROOT / "plugins" / "module_utils" / "_reconcile" / "debug_log.py").read_text()
+    formats = [re.sub(r"%[\\.\d]*[sdfg]", ".*", re.escape(text)) for text in re.findall(r'log\.debug\("(.+?)"', source)]
+    for line in block.text.splitlines():
+        assert any(re.fullmatch(rf"\S+Z \w+: {pattern}", line) for pattern in formats), line
 
 
 def _table(block: Block, ansible: Ansible) -> None:
@@ -316,6 +326,7 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "what AWX shows of a host": (_is("yaml", _has_keys("node_")), _what_awx_shows),
     "artifacts of a job": (lambda block: block.language == "json", _artifacts),
     "a picture": (lambda block: (block.page, block.language) == ("architecture.rst", "text"), _picture),
+    "a debug log": (lambda block: " chat: discover took " in block.text, _debug_log),
     "a table": (lambda block: block.text.startswith("TOPOLOGY "), _table),
     "story of a node": (lambda block: "\n  discovery  " in block.text, _story),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _mistake),

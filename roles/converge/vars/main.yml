@@ -33,4 +33,3 @@ __converge_awaiting: >-
   {{ converge_result.table.members | default([]) | selectattr('state', 'eq', 'unstarted')
      | selectattr('name', 'in', converge_result.refused | default([]) | selectattr('reason', 'eq', 'awaiting_start') | map(attribute='node'))
      if 'on_awaiting_start' in __converge_given and not ansible_check_mode else [] }}
-

@@ -73,8 +73,8 @@ def view_in(observer: str, answer: Any) -> RabbitView:
     linked = names_in(running, "its list of running members") & known
     partitions: Optional[frozenset[str]] = None if parted == _UNKNOWN else names_in(parted, "its list of partitions")
     return RabbitView(
-        observer,
-        known,
+        observer=observer,
+        peers=known,
         down=known - linked,
         table=TableReport(RABBITMQ, partitions),
         version=text_in(version),

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 DOCUMENTATION:
-  name: playbook_hosts
+  name: play_hosts
   short_description: Internal - select the hosts of a play of the collection's playbooks
   version_added: 0.1.0
   author:
@@ -26,7 +26,7 @@ DOCUMENTATION:
 
 EXAMPLES: |
   - name: Report
-    hosts: "{{ 'report' | selfheal.cluster.playbook_hosts }}"
+    hosts: "{{ 'report' | selfheal.cluster.play_hosts }}"
     tasks: []
 
 RETURN:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from ansible import context
 from ansible.utils.context_objects import CLIArgs
-from ansible_collections.selfheal.cluster.plugins.filter.playbook_hosts import nothing_to_do
+from ansible_collections.selfheal.cluster.plugins.filter.play_hosts import nothing_to_do
 
 
 @pytest.fixture(autouse=True)

@@ -22,8 +22,8 @@ _HINT = (
 
 
 @pass_context
-def playbook_hosts(variables: Any, play: str, allow: list[str] | None = None) -> list[str]:
-    """See DOCUMENTATION in playbook_hosts.yml."""
+def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> list[str]:
+    """See DOCUMENTATION in play_hosts.yml."""
     topologies = list(variables.get("groups", {}).get("topologies", ()))
     within_limit = set(variables.get("ansible_play_hosts_all", ()))
     if play == "run":
@@ -61,4 +61,4 @@ def nothing_to_do(topologies: list[str], sources: list[str], limit: str | None =
 
 class FilterModule:
     def filters(self) -> dict[str, Any]:
-        return {"playbook_hosts": playbook_hosts}
+        return {"play_hosts": play_hosts}
