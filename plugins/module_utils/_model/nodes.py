@@ -25,16 +25,25 @@ FAILED = "failed"
 
 class Node(NamedTuple):
     """One desired member: ``name`` is what the cluster calls it, ``address`` where the control side reaches it, and
-    ``state`` one of NODE_STATES."""
+    ``state`` one of NODE_STATES.
+
+    ``port``: where the control side reaches the node. ``port_is_hint``: the source does not say which protocol the port
+    serves, so a driver tries its usual port first. ``scheme``: ``http`` or ``https``, if the node was given as a URL.
+    ``peer_port``: where other members reach the node, in a system that has a separate port for them.
+    """
 
     name: str
     address: Optional[str] = None
     state: str = READY
     attributes: Mapping[str, Any] = MappingProxyType({})
+    port: Optional[int] = None
+    port_is_hint: bool = False
+    scheme: Optional[str] = None
+    peer_port: Optional[int] = None
 
     def as_dict(self) -> dict[str, Any]:
         """What users see of it."""
-        return {**self._asdict(), "attributes": dict(self.attributes)}
+        return {"name": self.name, "address": self.address, "state": self.state, "attributes": dict(self.attributes)}
 
 
 class Answered(NamedTuple):

@@ -1,0 +1,84 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parses ``host``, ``host:port``, ``[v6]:port`` and URLs."""
+
+from __future__ import annotations
+
+import re
+from typing import Any, NamedTuple, Optional
+
+from .addresses import canonical
+
+HTTP, HTTPS = "http", "https"
+
+_WITH_PORT = re.compile(r"\[(?P<v6>[^\[\]]*)\](?::(?P<v6_port>.*))?|(?P<host>[^:]*):(?P<port>[^:]*)", re.DOTALL)
+_HOST = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.%-]{0,254}")
+_ZONE = re.compile(r"[A-Za-z0-9_.-]*")
+
+
+class Endpoint(NamedTuple):
+    """A host, with the port and the scheme that were given. An IPv6 ``host`` has no brackets."""
+
+    host: str
+    port: Optional[int] = None
+    scheme: Optional[str] = None
+
+    @property
+    def authority(self) -> str:
+        """``host``, ``host:port`` or ``[v6]:port``."""
+        if self.port is None:
+            return self.host
+        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
+
+def parse_endpoint(text: str) -> Endpoint:
+    """Parse a host with an optional port, or an HTTP or HTTPS URL without a path.
+
+    An IPv6 address has a port only in brackets: ``fd00::1:2379`` is an address.
+
+    :raises ValueError: the text is none of these. The message is a predicate such as "has a path", and never quotes
+        the text, which may hold a password.
+    """
+    scheme, is_url, rest = text.partition("://")
+    if not is_url:
+        rest = text
+    if "@" in rest:
+        raise ValueError("has a user name or a password")
+    if is_url:
+        if scheme.lower() not in (HTTP, HTTPS):
+            raise ValueError("has a scheme other than http and https")
+        rest = rest[:-1] if rest.endswith("/") else rest
+    if re.search(r"[/?#]", rest):
+        raise ValueError("has a path, a query or a fragment")
+    host, port, is_v6 = rest, None, ":" in rest
+    if found := _WITH_PORT.fullmatch(rest):
+        is_v6 = found["v6"] is not None
+        host, port = found.group("v6", "v6_port") if is_v6 else found.group("host", "port")
+    elif is_url and is_v6:
+        raise ValueError("has several colons: write an IPv6 address in brackets")
+    if not (_is_ipv6(host) if is_v6 else _HOST.fullmatch(host)):
+        raise ValueError("has no valid host name or IP address")
+    if port is not None and port_of(port) is None:
+        raise ValueError("has a port that is not a number from 1 to 65535")
+    return Endpoint(host, port_of(port), scheme.lower() if is_url else None)
+
+
+def endpoint_in(text: str) -> Optional[Endpoint]:
+    """Parse like :func:`parse_endpoint`, but return None for text that is not an endpoint."""
+    try:
+        return parse_endpoint(text)
+    except ValueError:
+        return None
+
+
+def port_of(value: Any) -> Optional[int]:
+    """Return a number or its digits as a port, or None if the value is not a port."""
+    if isinstance(value, str) and re.fullmatch(r"[0-9]{1,5}", value):
+        value = int(value)
+    return int(value) if isinstance(value, int) and not isinstance(value, bool) and 0 < value < 65536 else None
+
+
+def _is_ipv6(host: str) -> bool:
+    address, _percent, zone = host.partition("%")
+    return ":" in address and bool(canonical(address) and _ZONE.fullmatch(zone))
