@@ -293,11 +293,12 @@ table:
   description:
     - The list of members that the cluster itself keeps, V(none) where links decide who is a member.
     - RV(table.quorum) voters have to agree on a change, and RV(table.tolerance) more may fail before they cannot.
-    - The C(state) of a member is V(runs), V(silent), V(dead) if most voters have lost it too, or
-      V(unstarted) if it has never run.
   returned: always
   type: dict
   contains:
+    system:
+      description: The name of the system, such as V(etcd) or V(RabbitMQ).
+      type: str
     leader:
       description: The member that leads, V(none) if there is none.
       type: str
@@ -308,19 +309,73 @@ table:
       description: How many voters may still fail. Below 0 there is no quorum.
       type: int
     members:
-      description:
-        - All members, each with C(name), C(id), C(state) and C(voter), which is false until it has caught up.
-        - Of one that was added and has never run, C(start) has the environment with which it joins.
+      description: All members. A value that is unknown, or that the system does not have, is V(none).
       type: list
       elements: dict
+      contains:
+        name:
+          description: The name in plans, steps and events. It is the name in the source while the source lists the
+            member.
+          type: str
+        display_name:
+          description: The member's own name, which is the same whether or not the source lists it.
+          type: str
+        id:
+          description: The id that the system gave it.
+          type: str
+        state:
+          description: V(runs), V(silent), V(dead) if most voters have lost it too, or V(unstarted) if it has never run.
+          type: str
+        role:
+          description: V(leader), V(voter) or V(learner). V(member) in RabbitMQ, whose members are all equal.
+          type: str
+        voter:
+          description: Whether its vote counts. It is false for a learner.
+          type: bool
+        endpoint:
+          description: The URL at which it serves clients (etcd).
+          type: str
+        version:
+          description: The version of the server.
+          type: str
+        lag:
+          description: By how many entries of the Raft log it is behind the leader (etcd).
+          type: int
+        holds:
+          description: How many C(queues) and C(streams) have a replica on it (RabbitMQ).
+          type: dict
+        db_size:
+          description: The size of its database in bytes (etcd).
+          type: int
+        raft_term:
+          description: Its Raft term (etcd).
+          type: int
+        raft_index:
+          description: Its Raft index (etcd).
+          type: int
+        start:
+          description: The environment with which it joins, if it was added and has never run. Otherwise empty.
+          type: dict
   sample:
-    leader: kv1
-    quorum: 2
-    tolerance: 1
+    system: etcd
+    leader: 10.0.0.1
+    quorum: 1
+    tolerance: 0
     members:
-      - {name: kv1, id: 8e9e05c52164694d, state: runs, voter: true, start: {}}
-      - {name: kv2, id: 91bc3c398fb3c146, state: runs, voter: true, start: {}}
-      - {name: kv3, id: fd422379fda50e48, state: runs, voter: true, start: {}}
+      - name: 10.0.0.1
+        display_name: kv1
+        id: 8e9e05c52164694d
+        state: runs
+        role: leader
+        voter: true
+        endpoint: http://10.0.0.1:2379
+        version: 3.5.21
+        lag: 0
+        holds: null
+        db_size: 20480
+        raft_term: 2
+        raft_index: 9
+        start: {}
 time:
   description: When the cluster was read, in UTC.
   returned: always
@@ -364,6 +419,13 @@ steps:
     verb:
       description: V(connect) or V(prune).
       type: str
+    operation:
+      description:
+        - What the step does to the member table, V(none) where links decide who is a member.
+        - With etcd V(add_learner), V(promote) or V(remove). With RabbitMQ V(join), V(add_replica) or V(forget).
+        - V(add_learner) is V(pending) once the learner is on the list. RV(refused) then has V(promote) with the reason
+          V(awaiting_start), until the learner is started.
+      type: str
     node:
       description: The node that it is about.
       type: str
@@ -383,6 +445,7 @@ steps:
   sample:
     - stage: 1
       verb: connect
+      operation: null
       node: chat@10.0.0.3
       observer: chat@10.0.0.1
       state: done
@@ -391,12 +454,14 @@ steps:
 refused:
   description: Actions that are necessary and were not allowed, each with the reason in one word. The guide
     R(Messages,ansible_collections.selfheal.cluster.docsite.messages) explains each word, and a warning has the details.
+    For C(operation) see RV(steps[].operation).
   returned: always
   type: list
   elements: dict
   sample:
     - node: chat@10.0.0.5
       action: prune
+      operation: null
       reason: max_prune
 events:
   description:
@@ -433,6 +498,9 @@ events:
     observer:
       description: The member on which the call was made, V(none) if there was no call.
       type: str
+    operation:
+      description: The RV(steps[].operation) of the step that caused it, or V(none).
+      type: str
     before:
       description: The verdict before. Only with V(verdict_changed).
       type: str
@@ -447,6 +515,7 @@ events:
       node: chat@10.0.0.3
       reason: it is in the largest island now
       observer: chat@10.0.0.1
+      operation: null
 busy:
   description: Which other run changed the cluster, so that this one changed nothing, V(none) if there was none.
   returned: always

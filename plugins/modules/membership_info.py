@@ -181,11 +181,12 @@ table:
   description:
     - The list of members that the cluster itself keeps, V(none) where links decide who is a member.
     - RV(table.quorum) voters have to agree on a change, and RV(table.tolerance) more may fail before they cannot.
-    - The C(state) of a member is V(runs), V(silent), V(dead) if most voters have lost it too, or
-      V(unstarted) if it has never run.
   returned: always
   type: dict
   contains:
+    system:
+      description: The name of the system, such as V(etcd) or V(RabbitMQ).
+      type: str
     leader:
       description: The member that leads, V(none) if there is none.
       type: str
@@ -196,19 +197,73 @@ table:
       description: How many voters may still fail. Below 0 there is no quorum.
       type: int
     members:
-      description:
-        - All members, each with C(name), C(id), C(state) and C(voter), which is false until it has caught up.
-        - Of one that was added and has never run, C(start) has the environment with which it joins.
+      description: All members. A value that is unknown, or that the system does not have, is V(none).
       type: list
       elements: dict
+      contains:
+        name:
+          description: The name in plans, steps and events. It is the name in the source while the source lists the
+            member.
+          type: str
+        display_name:
+          description: The member's own name, which is the same whether or not the source lists it.
+          type: str
+        id:
+          description: The id that the system gave it.
+          type: str
+        state:
+          description: V(runs), V(silent), V(dead) if most voters have lost it too, or V(unstarted) if it has never run.
+          type: str
+        role:
+          description: V(leader), V(voter) or V(learner). V(member) in RabbitMQ, whose members are all equal.
+          type: str
+        voter:
+          description: Whether its vote counts. It is false for a learner.
+          type: bool
+        endpoint:
+          description: The URL at which it serves clients (etcd).
+          type: str
+        version:
+          description: The version of the server.
+          type: str
+        lag:
+          description: By how many entries of the Raft log it is behind the leader (etcd).
+          type: int
+        holds:
+          description: How many C(queues) and C(streams) have a replica on it (RabbitMQ).
+          type: dict
+        db_size:
+          description: The size of its database in bytes (etcd).
+          type: int
+        raft_term:
+          description: Its Raft term (etcd).
+          type: int
+        raft_index:
+          description: Its Raft index (etcd).
+          type: int
+        start:
+          description: The environment with which it joins, if it was added and has never run. Otherwise empty.
+          type: dict
   sample:
-    leader: kv1
-    quorum: 2
-    tolerance: 1
+    system: etcd
+    leader: 10.0.0.1
+    quorum: 1
+    tolerance: 0
     members:
-      - {name: kv1, id: 8e9e05c52164694d, state: runs, voter: true, start: {}}
-      - {name: kv2, id: 91bc3c398fb3c146, state: runs, voter: true, start: {}}
-      - {name: kv3, id: fd422379fda50e48, state: runs, voter: true, start: {}}
+      - name: 10.0.0.1
+        display_name: kv1
+        id: 8e9e05c52164694d
+        state: runs
+        role: leader
+        voter: true
+        endpoint: http://10.0.0.1:2379
+        version: 3.5.21
+        lag: 0
+        holds: null
+        db_size: 20480
+        raft_term: 2
+        raft_index: 9
+        start: {}
 time:
   description: When the cluster was read, in UTC.
   returned: always
@@ -245,6 +300,9 @@ changes:
     observer:
       description: The member on which the call was made.
       type: str
+    operation:
+      description: What was done to the member table, such as V(promote). V(none) where links decide who is a member.
+      type: str
   sample:
     - time: "2026-11-22T14:03:07Z"
       run: 4711@control
@@ -252,6 +310,7 @@ changes:
       node: chat@10.0.0.4
       reason: discovery does not list it
       observer: chat@10.0.0.4
+      operation: null
 changing:
   description: The run that changes the cluster at this moment, V(none) if there is none.
   returned: always
@@ -279,12 +338,14 @@ story:
             cookie there"
           good: false
 plan:
-  description: What would heal the cluster, one action for each line of the plan.
+  description: What would heal the cluster, one action for each line of the plan. For C(operation) see
+    RV(selfheal.cluster.membership#module:steps[].operation).
   returned: always
   type: list
   elements: dict
   sample:
     - action: connect
+      operation: null
       observer: chat@10.0.0.1
       node: chat@10.0.0.3
       reason: island

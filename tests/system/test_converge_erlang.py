@@ -180,7 +180,7 @@ def test_a_frozen_stray_is_left_to_its_peers() -> None:
         *staying, stray = nodes
         stray.freeze()
         result = heal(staying, driver_config={"timeout": 3})
-        assert result["refused"] == [{"node": stray.name, "action": "prune", "reason": "no_answer"}]
+        assert result["refused"] == [{"node": stray.name, "action": "prune", "operation": None, "reason": "no_answer"}]
         assert (result["changed"], result["converged"]) == (False, False)
         assert any("no_answer" in warning and stray.name in warning for warning in result["warnings"])
         stray.thaw()

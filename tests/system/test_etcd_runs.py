@@ -49,7 +49,9 @@ def test_two_runs_without_a_common_memory_end_as_one_would(tmp_path: Path) -> No
         for run in runs:
             end(run)
         result = end(begin(params(wanted), tmp_path / "here"))
-        assert result["refused"] == [{"node": newcomer.name, "action": "connect", "reason": "awaiting_start"}]
+        assert result["refused"] == [
+            {"node": newcomer.name, "action": "connect", "operation": "promote", "reason": "awaiting_start"}
+        ]
         assert len(hex_ids(staying[0])) == len(wanted)
         newcomer.start(joins=staying)
         wait_until(newcomer.is_healthy, 30, "the newcomer")

@@ -83,7 +83,7 @@ def test_who_stays_neither_in_nor_out_is_told_and_never_pruned(tmp_path: Path, m
         policy = {**shared["policy"], **policy}
         result = converge(topology_of({**shared, "policy": policy, "config": {"nodes": names}}), False, 5).values
         assert (result["changed"], result["converged"], result["islands"]) == (False, False, [["web1", "web2"]])
-        assert result["refused"] == [{"node": "web2", "action": action, "reason": "unsteady"}]
+        assert result["refused"] == [{"node": "web2", "action": action, "operation": None, "reason": "unsteady"}]
 
 
 def dead_then(directory: Path, change: Callable[[Path], object], strays: tuple[str, ...] = ()) -> str | None:
@@ -201,7 +201,7 @@ def test_a_live_member_is_not_pruned_under_its_other_name(files: Files) -> None:
         result = files.heal([*known, "alias"], **options)
         assert (result["pruned"], result["refused"]) == (
             [],
-            [{"node": real, "action": "prune", "reason": "other_name"}],
+            [{"node": real, "action": "prune", "operation": None, "reason": "other_name"}],
         )
         assert "it does not list itself, and others do" in result["unreachable_nodes"]["alias"]
     assert all(files.peers(name) >= set(files.names) for name in files.names)
@@ -227,7 +227,7 @@ def test_two_that_know_only_a_stray_are_connected(files: Files) -> None:
     result = files.heal([one, two])
     assert {link["node"] for link in result["connected"]} < {one, two}
     assert files.peers(one) == {two, stray}
-    assert result["refused"] == [{"node": stray, "action": "prune", "reason": "prune_live"}]
+    assert result["refused"] == [{"node": stray, "action": "prune", "operation": None, "reason": "prune_live"}]
 
 
 def test_a_node_that_cannot_be_connected(files: Files) -> None:

@@ -129,7 +129,7 @@ def test_a_live_agent_is_not_forced_out() -> None:
         *staying, stray = nodes
         result = heal(staying)
         assert (result["changed"], result["pruned"]) == (False, [])
-        assert result["refused"] == [{"node": stray.name, "action": "prune", "reason": "prune_live"}]
+        assert result["refused"] == [{"node": stray.name, "action": "prune", "operation": None, "reason": "prune_live"}]
         assert "discovery gives web4 no address" in result["unreachable_nodes"][stray.name]
         assert heal(staying, policy={"scope": None})["refused"][0]["reason"] == "no_scope"
 
@@ -198,6 +198,6 @@ def test_an_agent_that_calls_itself_otherwise_is_neither_connected_nor_pruned() 
             assert "webX is not listed by web1: does the cluster use another name for it?" in " ".join(
                 result["warnings"]
             )
-        assert result["refused"] == [{"node": "web3", "action": "prune", "reason": "other_name"}]
+        assert result["refused"] == [{"node": "web3", "action": "prune", "operation": None, "reason": "other_name"}]
         assert "use another name for it (web3)?" in result["unreachable_nodes"]["webX"]
         assert is_whole(nodes)

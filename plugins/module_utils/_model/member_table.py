@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Mapping, NamedTuple, Optional
 
+from .reasons import Role
+
 RABBITMQ = "RabbitMQ"
 MNESIA = "Mnesia"
 ETCD = "etcd"
@@ -52,6 +54,24 @@ class Entry(NamedTuple):
     only: tuple[str, ...] = ()
 
 
+class Details(NamedTuple):
+    """What users are shown about a member. No plan depends on it. Each value is None if it is unknown.
+
+    ``display_name``: a name that does not depend on whether the source lists the member. ``endpoint``: where it serves
+    clients. ``lag``: by how many log entries it is behind the leader. ``holds``: how many it has of each kind of thing,
+    such as ``{"queues": 12}``. ``db_size``: in bytes.
+    """
+
+    display_name: Optional[str] = None
+    endpoint: Optional[str] = None
+    version: Optional[str] = None
+    lag: Optional[int] = None
+    holds: Optional[Mapping[str, int]] = None
+    db_size: Optional[int] = None
+    raft_term: Optional[int] = None
+    raft_index: Optional[int] = None
+
+
 @dataclass(frozen=True)
 class MemberTable:
     """The table of one cluster.
@@ -61,7 +81,7 @@ class MemberTable:
     ``parted``: whether that is since members were parted from each other. ``missing``: the desired nodes that are to
     be in it and are not. ``strangers``: those of them that answer and belong elsewhere -> what they are, and what to
     do. ``lacking``: members that are to be given copies of what others have. ``note``: what users are to know of it,
-    whatever is planned.
+    whatever is planned. ``details``: by member name. They change with each write, so two tables are equal without them.
     """
 
     system: str
@@ -74,6 +94,14 @@ class MemberTable:
     parted: bool = False
     lacking: frozenset[str] = frozenset()
     note: str = ""
+    details: Mapping[str, Details] = field(default_factory=dict, compare=False)
+
+    def role_of(self, entry: Entry) -> Role:
+        if not self.leads:
+            return Role.MEMBER
+        if entry.name == self.leader:
+            return Role.LEADER
+        return Role.VOTER if entry.voter else Role.LEARNER
 
     @cached_property
     def by_name(self) -> Mapping[str, Entry]:

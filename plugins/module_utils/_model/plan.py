@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Callable, NamedTuple, Optional, Sequence, Tuple
 
-from .reasons import Reason
+from .reasons import Operation, Reason
 
 CONNECT = "connect"
 PRUNE = "prune"
@@ -22,7 +22,8 @@ class Action(NamedTuple):
 
     ``observer`` is the member on which the call is made; a node that leaves by a call on itself is its own observer, a
     refused or kept node has none. ``detail`` explains ``reason`` to people. ``refused`` is the kind of
-    action that a REFUSE stands for. ``rejoin``: the node first leaves all that it is linked to.
+    action that a REFUSE stands for. ``rejoin``: the node first leaves all that it is linked to. ``operation``:
+    what it does, or would do, to a member table; None for links.
     """
 
     kind: str
@@ -32,6 +33,12 @@ class Action(NamedTuple):
     refused: Optional[str] = None
     detail: str = ""
     rejoin: bool = False
+    operation: Optional[Operation] = None
+
+    @property
+    def operation_name(self) -> Optional[str]:
+        """The operation as a plain string, for results and events."""
+        return self.operation.value if self.operation else None
 
 
 Stage = Tuple[Action, ...]

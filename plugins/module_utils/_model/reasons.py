@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The reasons of actions and the verdicts of runs. The values are public, and the page "Messages" explains each.
+"""Reasons, operations, roles and verdicts. The values are public; the page "Messages" and the modules explain each.
 
 Results, events, state files and filters hold ``member.value``: ansible-core accepts only plain strings there.
 """
@@ -72,6 +72,26 @@ class Reason(_Code):
     UNSEEN = "unseen"
     UNSTARTED = "unstarted"
     UNSTEADY = "unsteady"
+
+
+class Operation(_Code):
+    """What a connect or a prune does to a member table, in the word that the system's own manual uses."""
+
+    ADD_LEARNER = "add_learner"
+    PROMOTE = "promote"
+    JOIN = "join"
+    ADD_REPLICA = "add_replica"
+    REMOVE = "remove"
+    FORGET = "forget"
+
+
+class Role(_Code):
+    """The role of a member in a member table. MEMBER is for systems in which all members are equal."""
+
+    LEADER = "leader"
+    VOTER = "voter"
+    LEARNER = "learner"
+    MEMBER = "member"
 
 
 class Verdict(_Code):

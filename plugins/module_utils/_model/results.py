@@ -25,11 +25,13 @@ class Link(TypedDict):
 class Refusal(TypedDict):
     node: str
     action: Optional[str]
+    operation: Optional[str]
     reason: str
 
 
 class PlannedAction(TypedDict):
     action: str
+    operation: Optional[str]
     node: str
     observer: Optional[str]
     reason: str
@@ -37,10 +39,12 @@ class PlannedAction(TypedDict):
 
 class Step(TypedDict):
     """One call of a run. ``stage``: counted from 1, over all rounds. ``state``: done, failed, pending or unknown, and
-    planned in check mode. ``progress``: how far a pending one is."""
+    planned in check mode. ``progress``: how far a pending one is. ``operation``: here and elsewhere the value of an
+    ``Operation``, None for links."""
 
     stage: int
     verb: str
+    operation: Optional[str]
     node: str
     observer: Optional[str]
     state: str
@@ -53,6 +57,7 @@ class RunEvent(TypedDict):
     node: Optional[str]
     reason: str
     observer: Optional[str]
+    operation: Optional[str]
 
 
 class VerdictEvent(RunEvent):
@@ -85,24 +90,35 @@ class MemorySeen(TypedDict):
     changed: Optional[str]
 
 
-class Voter(TypedDict):
+class MemberSeen(TypedDict):
     """One member of a table. ``state``: runs, silent, dead or unstarted. ``voter``: whether its vote counts yet.
-    ``start``: what the environment of one that never ran has to have, so that it joins."""
+    ``start``: what the environment of one that never ran has to have, so that it joins. ``role``: the value of a
+    ``Role``. ``name`` is the name in steps and events; for the other keys see ``Details``."""
 
     name: str
     id: str
     state: str
     voter: bool
     start: Dict[str, str]
+    role: str
+    display_name: str
+    endpoint: Optional[str]
+    version: Optional[str]
+    lag: Optional[int]
+    holds: Optional[Dict[str, int]]
+    db_size: Optional[int]
+    raft_term: Optional[int]
+    raft_index: Optional[int]
 
 
 class TableSeen(TypedDict):
     """The member table that a cluster itself keeps. ``tolerance``: how many voters may still fail."""
 
+    system: str
     leader: Optional[str]
     quorum: int
     tolerance: int
-    members: List[Voter]
+    members: List[MemberSeen]
 
 
 class Diff(TypedDict):

@@ -46,7 +46,7 @@ def plan(
     connects = _connect_actions(discovery, observation, policy, rules, members - leaving)
     linked = without_links(connects, observation, rules)
     doubts = (*_doubts(discovery, observation, policy), *not_whole(observation, rules))
-    actions = tuple(map(gates.check, (*prunes, *linked)))
+    actions = tuple(rules.with_operations(map(gates.check, (*prunes, *linked)), observation))
     return Plan(actions, islands(observation.views, members), doubts, rules.stages)
 
 

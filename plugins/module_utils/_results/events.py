@@ -20,8 +20,10 @@ Islands = Sequence[Sequence[str]]
 Emit = Callable[[TimedEvent], None]
 
 
-def run_event(event: str, node: Optional[str], reason: str, observer: Optional[str] = None) -> RunEvent:
-    return {"event": event, "node": node, "reason": reason, "observer": observer}
+def run_event(event: str, node: Optional[str], reason: str, action: Optional[Action] = None) -> RunEvent:
+    """Build an event. ``action`` is the step that caused it, if there was one."""
+    observer, operation = (action.observer, action.operation_name) if action else (None, None)
+    return {"event": event, "node": node, "reason": reason, "observer": observer, "operation": operation}
 
 
 def with_time(event: RunEvent) -> TimedEvent:
@@ -112,30 +114,29 @@ class Events:
         beginnings = [islands for islands in (self._first, self._before) if islands is not None]
         new = frozenset().union(*(joined(islands, self._plan.islands) for islands in beginnings))
         for node in sorted(new & self._desired):
-            action = self._connected.get(node)
-            yield run_event("joined", node, "it is in the largest island now", action.observer if action else None)
+            yield run_event("joined", node, "it is in the largest island now", self._connected.get(node))
 
     def _additions(self) -> Iterator[RunEvent]:
         joins = {event["node"] for event in self._joins()}
         for node, (action, progress) in sorted(self._added.items()):
             if node not in joins and node not in self._pruned:
-                yield run_event("added", node, progress, action.observer)
+                yield run_event("added", node, progress, action)
 
     def _leaves(self) -> Iterator[RunEvent]:
         for node in sorted(self._left):
             event = "came_back" if node in self.returned else "left"
             detail = self.returned.get(node, self._pruned[node].detail)
-            yield run_event(event, node, detail, self._pruned[node].observer)
+            yield run_event(event, node, detail, self._pruned[node])
 
     def _failures(self) -> Iterator[RunEvent]:
         for node, (action, problem) in sorted(self._failed.items()):
             if any(_is_same_link(action, other) for other in self._plan.actions):
-                yield run_event("connect_failed", node, problem, action.observer)
+                yield run_event("connect_failed", node, problem, action)
 
     def _refusals(self) -> Iterator[RunEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             if action.refused == PRUNE:
-                yield run_event("prune_refused", action.node, action.reason.value)
+                yield run_event("prune_refused", action.node, action.reason.value, action._replace(observer=None))
 
 
 def joined(before: Islands, after: Islands) -> frozenset[str]:

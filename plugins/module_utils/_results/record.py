@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Iterator, Mapping, NamedTuple, Optional, Sequence, Union
 
-from .._model.member_table import MemberTable
+from .._model.member_table import Details, Entry, MemberTable
 from .._model.nodes import COMPLETE, FAILED, Discovery
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
@@ -23,6 +23,7 @@ from .._model.results import (
     Diff,
     InfoResult,
     Link,
+    MemberSeen,
     MembershipResult,
     MemorySeen,
     PlannedAction,
@@ -210,7 +211,13 @@ class RunRecord:
         """The result of ``membership_info``: the current state, and the plan that would heal it."""
         plan = self._plan or Plan()
         actions: list[PlannedAction] = [
-            {"action": action.kind, "node": action.node, "observer": action.observer, "reason": action.reason.value}
+            {
+                "action": action.kind,
+                "operation": action.operation_name,
+                "node": action.node,
+                "observer": action.observer,
+                "reason": action.reason.value,
+            }
             for action in (self.feasible_plan or Plan()).actions
         ]
         return {
@@ -281,6 +288,7 @@ class RunRecord:
                 "node": None,
                 "reason": f"{after}, it was {before}",
                 "observer": None,
+                "operation": None,
                 "before": before,
                 "after": after,
             }
@@ -307,7 +315,12 @@ class RunRecord:
             "views": self._views(),
             "islands": [list(island) for island in plan.islands],
             "refused": [
-                {"node": action.node, "action": action.refused, "reason": action.reason.value}
+                {
+                    "node": action.node,
+                    "action": action.refused,
+                    "operation": action.operation_name,
+                    "reason": action.reason.value,
+                }
                 for action in plan.refusals
             ],
             "unreachable_nodes": self._unreachable(),
@@ -363,6 +376,7 @@ def _step(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step
     return {
         "stage": stage,
         "verb": action.kind,
+        "operation": action.operation_name,
         "node": action.node,
         "observer": action.observer,
         "state": type(outcome).__name__.lower() if outcome else "planned",
@@ -397,19 +411,31 @@ def _table(table: Optional[MemberTable]) -> Optional[TableSeen]:
     if not table:
         return None
     return {
+        "system": table.system,
         "leader": table.leader,
         "quorum": table.quorum,
         "tolerance": table.tolerance,
-        "members": [
-            {
-                "name": entry.name,
-                "id": entry.id,
-                "state": entry.state,
-                "voter": entry.voter,
-                "start": dict(entry.start),
-            }
-            for entry in table.entries
-        ],
+        "members": [_member(entry, table) for entry in table.entries],
+    }
+
+
+def _member(entry: Entry, table: MemberTable) -> MemberSeen:
+    details = table.details.get(entry.name, Details())
+    return {
+        "name": entry.name,
+        "id": entry.id,
+        "state": entry.state,
+        "voter": entry.voter,
+        "start": dict(entry.start),
+        "role": table.role_of(entry).value,
+        "display_name": details.display_name or entry.name,
+        "endpoint": details.endpoint,
+        "version": details.version,
+        "lag": details.lag,
+        "holds": None if details.holds is None else dict(details.holds),
+        "db_size": details.db_size,
+        "raft_term": details.raft_term,
+        "raft_index": details.raft_index,
     }
 
 

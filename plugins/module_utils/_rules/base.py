@@ -140,6 +140,10 @@ class Rules:
         for observer in _one_of_each_island(observers, observation) if self.spreads else observers:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, observer, detail=detail)
 
+    def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterable[Action]:
+        """Return the actions, each with its operation on the member table. Links have no operations."""
+        return actions
+
     def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
         """The prunes and connects among the actions, one kind a stage. Prunes go first: right after a connect they
         would find the mesh still synchronising."""

@@ -19,7 +19,7 @@ from ...module_utils._model.errors import ClusterError
 from ...module_utils._module import Request
 from ...module_utils._reconcile.pace import Pace, Retries, pace_of
 from ...module_utils._reconcile.runs import check_rounds
-from ...module_utils._results.events import utc_now
+from ...module_utils._results.events import run_event, with_time
 from ...module_utils._results.events_file import EventsFile
 
 _POLL_SECONDS = 0.5
@@ -79,7 +79,7 @@ def report_failure(events_file: str, topology: str, message: str, is_final: bool
     event, reason = (
         ("ended", f"it failed: {problem}") if is_final else ("round_failed", f"{problem}; it is tried again")
     )
-    described = {"time": utc_now(), "event": event, "node": None, "reason": reason, "observer": None}
+    described = with_time(run_event(event, None, reason))
     with suppress(ClusterError):  # the message is in the result too
         EventsFile(topology, events_file, lambda shown: shown).append(described)
 

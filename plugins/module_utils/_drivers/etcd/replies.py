@@ -14,13 +14,17 @@ _MOST_MEMBERS = 1000
 
 
 class Status(NamedTuple):
-    """The reply to ``maintenance/status``. ``leader`` is None if the member knows no leader."""
+    """The reply to ``maintenance/status``. ``leader`` is None if the member knows no leader. ``raft_index`` is the last
+    entry of the Raft log that it knows to be committed."""
 
     member: int
     cluster: int
     leader: Optional[int]
     learner: bool
     version: str = ""
+    db_size: Optional[int] = None
+    raft_term: Optional[int] = None
+    raft_index: Optional[int] = None
 
 
 class Alarm(NamedTuple):
@@ -61,7 +65,9 @@ def status_in(answer: Mapping[str, Any]) -> Status:
         raise ValueError("it has no header")
     leader, learner = _number(answer.get("leader", 0)), bool(answer.get("isLearner"))
     version = str(answer.get("version", ""))
-    return Status(_number(header["member_id"]), _number(header["cluster_id"]), leader or None, learner, version)
+    figures = (_number(answer[key]) if key in answer else None for key in ("dbSize", "raftTerm", "raftIndex"))
+    member, cluster = _number(header["member_id"]), _number(header["cluster_id"])
+    return Status(member, cluster, leader or None, learner, version, *figures)
 
 
 def list_in(answer: Mapping[str, Any]) -> tuple[Listed, ...]:

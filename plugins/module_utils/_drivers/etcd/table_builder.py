@@ -13,7 +13,7 @@ from collections import Counter
 from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.addresses import canonical
-from ..._model.member_table import DEAD, ETCD, RUNS, SILENT, UNSTARTED, Entry, MemberTable
+from ..._model.member_table import DEAD, ETCD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
 from .replies import Alarm, Listed, Status, host_of
 
 _TRIED = ("3.4.", "3.5.")
@@ -80,7 +80,7 @@ def names_of(snapshot: ClusterSnapshot, members: Sequence[Listed]) -> dict[int, 
     taken = {*snapshot.reports, *snapshot.silent, *names.values()}
     for member in members:
         if member.id not in names:
-            own = member.name or next(iter(member.hosts), member.hex)
+            own = _own_name(member)
             names[member.id] = f"{own} ({member.hex})" if own in taken else own
             taken.add(names[member.id])
     return names
@@ -125,7 +125,31 @@ def table_of(snapshot: ClusterSnapshot, main: MemberStatus, desired: AbstractSet
         frozenset(desired).difference(names.values(), strangers, other_names(snapshot, main.members, names)),
         strangers,
         note="; ".join(filter(None, [_untried(snapshot), *_not_lost(snapshot, main, names), _no_space(main, names)])),
+        details={names[member.id]: _details(member, main.members, snapshot, leader) for member in main.members},
     )
+
+
+def _details(member: Listed, members: Sequence[Listed], snapshot: ClusterSnapshot, leader: Optional[int]) -> Details:
+    statuses = {report.status.member: report.status for report in _all_reports(snapshot)}
+    name = _own_name(member)
+    is_unique = sum(_own_name(one) == name for one in members) == 1
+    details = Details(name if is_unique else f"{name} ({member.hex})", next(iter(member.clients), None))
+    status = statuses.get(member.id)
+    if not status:
+        return details
+    newest = statuses[leader].raft_index if leader and leader in statuses else None
+    return details._replace(
+        version=status.version or None,
+        # The members are not read at the same instant, so a follower can seem to be ahead.
+        lag=None if newest is None or status.raft_index is None else max(0, newest - status.raft_index),
+        db_size=status.db_size,
+        raft_term=status.raft_term,
+        raft_index=status.raft_index,
+    )
+
+
+def _own_name(member: Listed) -> str:
+    return member.name or next(iter(member.hosts), member.hex)
 
 
 def _untried(snapshot: ClusterSnapshot) -> str:

@@ -11,7 +11,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Collection, Iterable, Mapping, NamedTuple, Optional
 
-from ..._model.member_table import DEAD, RABBITMQ, RUNS, SILENT, Entry, MemberTable, quorum_of
+from ..._model.member_table import DEAD, RABBITMQ, RUNS, SILENT, Details, Entry, MemberTable, quorum_of
 from .replies import NO_QUEUES, RabbitView, ReplicaStatus
 
 Views = Mapping[str, RabbitView]
@@ -97,6 +97,7 @@ def table_of(
         parted=bool(parted),
         lacking=replicas.lacking.intersection(inside),  # a node that rejoins gets its replicas then
         note=_note(inside.values(), replicas),
+        details={name: Details(version=views[name].version) for name in names if name in views},
     )
 
 

@@ -12,10 +12,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Iterator, Optional
 
+from ..._model.member_table import MemberTable
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
-from ..._model.reasons import Reason
+from ..._model.reasons import Operation, Reason
 from ..base import Obstacle, last_copy, may_be_lost, refused
 from ..links.joins_alone import JoinsAlone
 from .voting import Table, asked
@@ -54,6 +55,11 @@ class HoldsData(Table):
                 yield refused(name, *obstacle)
             else:
                 yield Action(CONNECT, name, Reason.MISSING, asked(table, name), detail="it has no copy of some queues")
+
+    def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+        if verb != CONNECT:
+            return Operation.FORGET
+        return Operation.ADD_REPLICA if table and node in table.lacking else Operation.JOIN
 
     def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
         return self._is_last(name, observation) or super().is_unsteady(name, observation)

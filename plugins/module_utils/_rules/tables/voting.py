@@ -11,13 +11,13 @@ that runs goes last, alone, and only if the others have a quorum without it.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import AbstractSet, ClassVar, Iterator, Mapping, Optional, Sequence
+from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, Optional, Sequence
 
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Entry, MemberTable, quorum_of
 from ..._model.nodes import Discovery
 from ..._model.observation import Observation
-from ..._model.plan import CONNECT, PRUNE, REFUSE, Action, Stage
-from ..._model.reasons import Reason
+from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
+from ..._model.reasons import Operation, Reason
 from ..base import Obstacle, Rules, refused
 
 _CANNOT_MAKE_IT = frozenset({RUNS, DEAD})
@@ -145,6 +145,20 @@ class Table(Rules):
                 f"without it {tolerance} more may fail, and policy.min_tolerance is {self.min_tolerance}",
             )
         return None
+
+    def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
+        for action in actions:
+            if action.kind == KEEP:
+                yield action
+            else:
+                verb = action.refused or action.kind
+                yield action._replace(operation=self.operation(verb, action.node, observation.member_table))
+
+    def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+        """Return the operation that connects or prunes (``verb``) this node next."""
+        if verb == PRUNE:
+            return Operation.REMOVE
+        return Operation.PROMOTE if table and node in table.by_name else Operation.ADD_LEARNER
 
     def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
         """One change at a time."""

@@ -203,7 +203,7 @@ def test_without_facts_a_live_member_stays() -> None:
     cluster = Cluster("abcx", facts={})
     end = cluster.run()
     assert cluster.made() == ["discover", "list", "end"]
-    assert end["result"]["refused"] == [{"node": "x", "action": "prune", "reason": "prune_live"}]
+    assert end["result"]["refused"] == [{"node": "x", "action": "prune", "operation": None, "reason": "prune_live"}]
 
 
 def test_who_was_not_read_is_unreachable_and_not_alone() -> None:

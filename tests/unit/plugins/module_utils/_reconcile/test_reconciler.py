@@ -125,7 +125,9 @@ def test_a_prune_that_was_unconfirmed_at_first_left_and_was_not_refused(run) -> 
 
 def test_a_prune_that_stays_unconfirmed_is_refused_and_told(run) -> None:
     result = run(SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), [*GONE, Discovery.failed(["NXDOMAIN"])])
-    assert result["events"] == [{"event": "prune_refused", "node": name(5), "reason": "unconfirmed", "observer": None}]
+    assert result["events"] == [
+        {"event": "prune_refused", "node": name(5), "reason": "unconfirmed", "observer": None, "operation": None}
+    ]
 
 
 def test_nothing_happens_in_check_mode_so_there_are_no_events(run) -> None:

@@ -79,6 +79,7 @@ def test_a_node_that_joined_over_several_rounds_and_observers_joined_once() -> N
             "node": name(3),
             "reason": "it is in the largest island now",
             "observer": name(2),
+            "operation": None,
         }
     ]
 
@@ -115,7 +116,13 @@ def test_who_was_pruned_by_several_observers_left_once() -> None:
     assert events.of("left") == [name(3)], "also before it is seen: the run may end here"
     events.sees(mesh((1, 2)))
     assert events.all() == [
-        {"event": "left", "node": name(3), "reason": "discovery does not list it", "observer": name(1)}
+        {
+            "event": "left",
+            "node": name(3),
+            "reason": "discovery does not list it",
+            "observer": name(1),
+            "operation": None,
+        }
     ]
 
 
@@ -168,7 +175,7 @@ def test_a_connect_that_failed_is_told_with_its_last_reason() -> None:
     events.did({connect(3, 2): Failed("timed out")})
     events.sees(mesh((1, 2), (3,)))
     assert events.all() == [
-        {"event": "connect_failed", "node": name(3), "reason": "timed out", "observer": name(2)},
+        {"event": "connect_failed", "node": name(3), "reason": "timed out", "observer": name(2), "operation": None},
     ]
 
 
@@ -202,7 +209,9 @@ def test_a_refused_prune_has_the_word_of_the_policy() -> None:
     events = Told(1, 2, rules=IRREVERSIBLE)
     events.sees(mesh((1, 2, 3)))
     events.sees(mesh((1, 2, 3)))
-    assert events.all() == [{"event": "prune_refused", "node": name(3), "reason": "prune_live", "observer": None}]
+    assert events.all() == [
+        {"event": "prune_refused", "node": name(3), "reason": "prune_live", "observer": None, "operation": None}
+    ]
 
 
 @pytest.mark.parametrize("outcome", [Pending("it copies", "1 of 3 tables"), Unknown("it timed out")])

@@ -90,7 +90,9 @@ def test_a_prediction_has_the_stages_in_their_order() -> None:
 def test_looking_gives_the_plan_instead_of_actions() -> None:
     record, _planned = recorded(discovered(1, 2), mesh((1,), (2,)))
     result = record.info_result()
-    assert result["plan"] == [{"action": "connect", "node": name(2), "observer": name(1), "reason": "island"}]
+    assert result["plan"] == [
+        {"action": "connect", "operation": None, "node": name(2), "observer": name(1), "reason": "island"}
+    ]
     assert not {"connected", "pruned", "events", "rounds", "diff"} & set(result)
     assert result["converged"] is False
 
@@ -141,7 +143,7 @@ def test_refusals_and_unreachable_nodes_are_warned_of_and_listed() -> None:
     policy = dataclasses.replace(AT_ONCE, max_prune="0")
     record, _planned = recorded(discovered(1, 2, 4), observation, policy=policy)
     result = record.membership_result()
-    assert result["refused"] == [{"node": name(3), "action": "prune", "reason": "max_prune"}]
+    assert result["refused"] == [{"node": name(3), "action": "prune", "operation": None, "reason": "max_prune"}]
     assert result["unreachable_nodes"] == {name(4): "it is down"}
     assert [event["event"] for event in result["events"]] == ["prune_refused"]
     assert any("max_prune" in warning for warning in record.warnings)
