@@ -41,6 +41,11 @@ class Node(NamedTuple):
     scheme: Optional[str] = None
     peer_port: Optional[int] = None
 
+    @property
+    def known_port(self) -> Optional[int]:
+        """The port, unless it is only a hint."""
+        return None if self.port_is_hint else self.port
+
     def as_dict(self) -> dict[str, Any]:
         """What users see of it."""
         return {"name": self.name, "address": self.address, "state": self.state, "attributes": dict(self.attributes)}

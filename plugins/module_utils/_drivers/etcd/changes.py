@@ -33,11 +33,14 @@ _BEHIND = "in sync with leader"
 
 async def add(members: EtcdMembers, action: Action, node: Node) -> Outcome:
     """Put a node that does not run on the list, without a vote: one that never starts then costs nobody a quorum."""
-    url = members.peer_url(node)
+    try:
+        url = members.peer_url(node)
+    except ValueError as error:
+        return Failed(str(error))
 
     async def call(gateway: Gateway) -> Outcome:
         answer = await gateway.call("cluster/member/add", members.seconds, peerURLs=[url], isLearner=True)
-        todo = start_advice(start_of(list_in(answer), url, action.node))
+        todo = start_advice(start_of(list_in(answer), url, action.node, members.ports(node).client))
         return Pending(todo, "it is on the list and has not started", is_change=True)
 
     return await _changed(members, action, call)

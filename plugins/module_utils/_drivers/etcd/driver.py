@@ -50,10 +50,10 @@ OPTIONS = DriverOptions(
         "backup": Option("path"),
         "backup_keep": count(3),
         "backup_timeout": seconds(600.0),
-        "client_port": port(2379),
+        "client_port": port(),
         "lost": Option("list", elements="str", may_be_empty=True, check=_check_ids),
         "password": Option(no_log=True),
-        "peer_port": port(2380),
+        "peer_port": port(),
         "timeout": seconds(5.0),
         "tls": TLS,
         "username": Option(),
@@ -65,7 +65,7 @@ OPTIONS = DriverOptions(
 
 class EtcdDriver(Driver):
     phases = (
-        Phase(CONNECTION, "look whether etcd runs there, and listens on driver_config.client_port", "etcd.rst"),
+        Phase(CONNECTION, "look whether etcd runs there, and listens on that port", "etcd.rst"),
         Phase(ANSWER, "look at the log of etcd there", "etcd.rst"),
     )
 

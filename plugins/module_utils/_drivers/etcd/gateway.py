@@ -18,6 +18,7 @@ from ..._erldist.tls_session import Tls
 from ..._io.net import DeadlinePassed, before
 from ..._io.text import one_line
 from ..._io.threads import to_thread
+from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, UnreachableError
 
 CONNECTION, ANSWER = "connection", "answer"
@@ -68,7 +69,7 @@ class Gateway:
     def __init__(self, host: str, port: int, access: Access) -> None:
         self.host = host
         self.port = port
-        self._access = access
+        self.access = access
         self._connection: Optional[http.client.HTTPConnection] = None
         self._token: Optional[str] = None
 
@@ -78,7 +79,7 @@ class Gateway:
         :raises UnreachableError: see :class:`NotConnected` and :class:`NoAnswer`.
         :raises Refused: etcd answered with an error.
         """
-        if self._access.username and not self._token:
+        if self.access.username and not self._token:
             await self._log_in(seconds)
         try:
             return await self._call(what, seconds, content)
@@ -99,7 +100,7 @@ class Gateway:
 
         :raises UnreachableError: it broke off, or took longer.
         """
-        if self._access.username:
+        if self.access.username:
             await self._log_in(seconds)
         deadline = asyncio.get_running_loop().time() + seconds
         self.close()
@@ -131,7 +132,7 @@ class Gateway:
 
     async def _log_in(self, seconds: float) -> None:
         self._token = None
-        given = {"name": self._access.username, "password": self._access.password}
+        given = {"name": self.access.username, "password": self.access.password}
         self._token = str((await self._call("auth/authenticate", seconds, given)).get("token", ""))
 
     async def _call(self, what: str, seconds: float, content: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -193,7 +194,7 @@ class Gateway:
                 self._connection = None
 
     def _connect(self, seconds: float) -> http.client.HTTPConnection:
-        tls = self._access.tls
+        tls = self.access.tls
         if tls:
             tls.context.check_hostname = tls.check_hostname
             connection: http.client.HTTPConnection = http.client.HTTPSConnection(
@@ -216,7 +217,7 @@ class Gateway:
                 connection.sock.shutdown(socket.SHUT_RDWR)
 
     def __str__(self) -> str:
-        return f"{self.host}:{self.port}"
+        return Endpoint(self.host, self.port).authority
 
 
 def _alert(connection: http.client.HTTPConnection) -> Optional[ssl.SSLError]:

@@ -6,9 +6,14 @@
 from __future__ import annotations
 
 import asyncio
+import errno
+import os
+from dataclasses import replace
 from typing import Collection, Mapping, Optional, Sequence
 
 from ..._io.net import addresses_of
+from ..._model.addresses import same_text
+from ..._model.endpoints import HTTPS
 from ..._model.errors import UnreachableError
 from ..._model.member_table import DEAD, UNSTARTED, MemberTable
 from ..._model.nodes import TERMINATING, Node
@@ -16,6 +21,7 @@ from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
 from ..common.tls_config import tls_of
 from .gateway import UNAVAILABLE, Access, Gateway, NoAnswer, NotConnected, Refused
+from .ports import CLIENT_PORT, NodePorts, client_port_of, host_of, places_in, ports_in, ports_of
 from .replies import Alarm, Listed, alarms_in, connected_in, list_in, status_in
 from .table_builder import (
     ClusterSnapshot,
@@ -31,7 +37,7 @@ from .table_builder import (
 _POLL = 0.25
 _COMMIT = 1.5
 """Seconds for a request to pass through the log. One that was on its way to a leader that died never does."""
-_HAS_PORT = "{} has a port: let the source give the host alone, and the port be that of driver_config.client_port"
+_NO_PEER_PORT = "{}: list the node as a dictionary with name and peer_port, and do not set driver_config.peer_port"
 _SAME = "it is {}, by its id or its address: let the source list each server once, with strategy dns by config.types"
 
 
@@ -41,18 +47,32 @@ class EtcdMembers:
     def __init__(self, topology: Topology) -> None:
         config = topology.driver_config
         self.seconds: float = config["timeout"]
-        self._port: int = config["client_port"]
-        self._peer_port: int = config["peer_port"]
+        self._config = config
+        self._ports: dict[str, NodePorts] = {}
         # A YAML block and ansible-vault end a value with a line end.
         password = config["password"] and config["password"].rstrip("\r\n")
-        self._access = Access(tls_of(config), config["username"], password)
-        self._gateways: dict[tuple[str, int], Gateway] = {}
+        self._access = self._https = Access(tls_of(config), config["username"], password)
+        self._gateways: dict[tuple[str, int, bool], Gateway] = {}
         self._gateway_by_name: dict[str, Gateway] = {}
         self._lost = frozenset(number.strip().lower() for number in config["lost"] or ())
         self.members: Sequence[Listed] = ()
 
+    def ports(self, node: Node) -> NodePorts:
+        """Return the ports of a node, as of the last observation."""
+        return self._ports.get(node.name) or ports_of(node, client_port_of(node, self._config), self._config, ())
+
     def peer_url(self, node: Node) -> str:
-        return peer_url_of(self.members, host_of(node), self._peer_port)
+        """Return the peer URL of a new member.
+
+        :raises ValueError: its peer port is unknown, or is in use on its host.
+        """
+        host, port = host_of(node), self.ports(node).peer
+        if not port:
+            raise ValueError(_NO_PEER_PORT.format("its peer port cannot be derived from the ports of the members"))
+        in_use = places_in(url for member in self.members for url in (*member.peers, *member.clients))
+        if self.ports(node).client and (same_text(host), port) in in_use:
+            raise ValueError(_NO_PEER_PORT.format(f"its peer port would be {port}, which a member on its host uses"))
+        return peer_url_of(self.members, host, port)
 
     def gateway(self, name: str) -> Gateway:
         """Return the gateway of a member.
@@ -66,29 +86,27 @@ class EtcdMembers:
     def another_gateway(self, name: str) -> Gateway:
         """Return a separate gateway to a member, for a long reply."""
         known = self.gateway(name)
-        return Gateway(known.host, known.port, self._access)
+        return Gateway(known.host, known.port, known.access)
 
     async def observe(self, desired: Sequence[Node]) -> Observation:
         """Query the desired nodes, then the other members, then the running members about the unresponsive ones."""
-        with_port = {
-            node.name: Unreachable(_HAS_PORT.format(node.address or node.name), hopeless=True)
-            for node in desired
-            if _has_port(node)
-        }
-        gateways = {
-            node.name: self._gateway(host_of(node), self._port) for node in desired if node.name not in with_port
-        }
+        gateways = {node.name: self._gateway_of(node, client_port_of(node, self._config)) for node in desired}
         reports, unreachable = await self._query_all(gateways)
-        unreachable.update(with_port)
+        for name, (gateway, report) in (await self._at_hinted_ports(desired, unreachable)).items():
+            gateways[name], reports[name] = gateway, report
+            del unreachable[name]
         main = main_list(list(reports.values()))
         if not main:
             return Observation({}, {**unreachable, **dict.fromkeys(reports, Unreachable(_no_list(reports)))})
         strangers = {name: one for name, one in reports.items() if is_foreign(one, main)}
         reports = {name: one for name, one in reports.items() if name not in strangers}
         answered = {one.status.member for one in reports.values()}
-        others = await self._others([member for member in main.members if member.id not in answered], main)
+        others = await self._others([member for member in main.members if member.id not in answered], main, desired)
         gateways.update((str(number), gateway) for number, (gateway, _report) in others.items())
         silent = {node.name: host_of(node) for node in desired if node.name not in reports}
+        self._ports = {
+            node.name: ports_of(node, gateways[node.name].port, self._config, main.members) for node in desired
+        }
         snapshot = ClusterSnapshot(
             reports,
             {number: one for number, (_gateway, one) in others.items()},
@@ -96,6 +114,7 @@ class EtcdMembers:
             *await self._resolve_unresponsive(silent, main),
             connected=await self._connections(reports, gateways, others.keys(), main),
             lost=self._lost,
+            ports=self._ports,
         )
         table = table_of(snapshot, main, {node.name for node in desired if node.state != TERMINATING})
         names = names_of(snapshot, main.members)
@@ -113,15 +132,38 @@ class EtcdMembers:
             name: Unreachable(_SAME.format(other), answers_as=other)
             for name, other in other_names(snapshot, main.members, names).items()
         }
-        return Observation(views, {**unreachable, **strange, **twice, **with_port}, table)
+        return Observation(views, {**unreachable, **strange, **twice}, table)
 
     def close(self) -> None:
         for gateway in self._gateways.values():
             gateway.close()
         self._gateways.clear()
 
-    def _gateway(self, host: str, port: int) -> Gateway:
-        return self._gateways.setdefault((host, port), Gateway(host, port, self._access))
+    def _gateway_of(self, node: Node, port: int) -> Gateway:
+        return self._gateway(host_of(node), port, node.scheme == HTTPS)
+
+    def _gateway(self, host: str, port: int, is_https: bool) -> Gateway:
+        if is_https and not self._https.tls:
+            self._https = replace(self._access, tls=tls_of({"tls": {}}))
+        access = self._https if is_https else self._access
+        return self._gateways.setdefault((host, port, bool(access.tls)), Gateway(host, port, access))
+
+    async def _at_hinted_ports(
+        self, desired: Sequence[Node], unreachable: Mapping[str, Unreachable]
+    ) -> dict[str, tuple[Gateway, MemberStatus]]:
+        """Query the nodes that refuse connections on the default port at the port that their source reports."""
+        asked = {
+            node.name: self._gateway_of(node, node.port)
+            for node in desired
+            if node.port and node.port_is_hint and node.port != CLIENT_PORT and not self._config["client_port"]
+            if node.name in unreachable and unreachable[node.name].reason.endswith(os.strerror(errno.ECONNREFUSED))
+        }
+        if self._access.username:
+            # The port may belong to another program, which must not get the password.
+            texts = await asyncio.gather(*(one.metrics(self.seconds) for one in asked.values()), return_exceptions=True)
+            asked = {name: asked[name] for name, text in zip(asked, texts) if "\netcd_server_" in str(text)}
+        reports, _unreachable = await self._query_all(asked)
+        return {name: (asked[name], report) for name, report in reports.items()}
 
     async def _query_all(
         self, gateways: Mapping[str, Gateway]
@@ -174,19 +216,26 @@ class EtcdMembers:
         except (UnreachableError, Refused):
             return None
 
-    async def _others(self, members: Sequence[Listed], main: MemberStatus) -> dict[int, tuple[Gateway, MemberStatus]]:
+    async def _others(
+        self, members: Sequence[Listed], main: MemberStatus, desired: Sequence[Node]
+    ) -> dict[int, tuple[Gateway, MemberStatus]]:
         """Query members at their own addresses, and return those that respond with the expected id."""
-        asked = {str(member.id): gateway for member in members if (gateway := self._own_gateway(member))}
+        asked = {f"{member.id} {one}": one for member in members for one in self._own_gateways(member, desired)}
         reports, _unreachable = await self._query_all(asked)
         return {
-            int(key): (asked[key], one)
+            one.status.member: (asked[key], one)
             for key, one in reports.items()
-            if one.status.member == int(key) and not is_foreign(one, main)
+            if key.startswith(f"{one.status.member} ") and not is_foreign(one, main)
         }
 
-    def _own_gateway(self, member: Listed) -> Optional[Gateway]:
-        host = next(iter(member.hosts), None) if member.clients else None
-        return self._gateway(host, self._port) if host else None
+    def _own_gateways(self, member: Listed, desired: Sequence[Node]) -> list[Gateway]:
+        """Return the gateways at which a started member may respond. Its client URL may be that of a proxy."""
+        if not member.clients or not member.hosts:
+            return []
+        usual = () if all(node.known_port for node in desired) else (CLIENT_PORT,)
+        ports = [self._config["client_port"]] if self._config["client_port"] else {*ports_in(member.clients), *usual}
+        is_https = any(node.scheme == HTTPS for node in desired)
+        return [self._gateway(member.hosts[0], port, is_https) for port in sorted(ports)]
 
     async def _resolve_unresponsive(
         self, silent: Mapping[str, str], main: MemberStatus
@@ -229,17 +278,6 @@ class EtcdMembers:
                 return frozenset()
 
         return list(await asyncio.gather(*map(one, hosts)))
-
-
-def host_of(node: Node) -> str:
-    """Return the node's address, or the part of its name after the last ``@``, without a port."""
-    place = node.address or node.name.rpartition("@")[2]
-    return place.rpartition(":")[0] if _has_port(node) else place
-
-
-def _has_port(node: Node) -> bool:
-    host, _colon, port = (node.address or node.name).rpartition(":")
-    return port.isdigit() and host != "" and ":" not in host
 
 
 def _view(name: str, report: MemberStatus, names: Mapping[int, str], table: MemberTable) -> View:

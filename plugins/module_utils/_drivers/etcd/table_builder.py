@@ -10,13 +10,16 @@ address. Such a match can keep a member, but never causes a removal.
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.addresses import canonical
 from ..._model.member_table import DEAD, ETCD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
+from .ports import NodePorts, places_in, ports_in
 from .replies import Alarm, Listed, Status, host_of
 
 _TRIED = ("3.4.", "3.5.")
+_NO_PORTS = NodePorts(None, None)
 
 
 class MemberStatus(NamedTuple):
@@ -39,7 +42,7 @@ class ClusterSnapshot(NamedTuple):
     of each desired node that is not in ``reports``. ``addresses``: the addresses of each host in the member list, empty
     if its name does not resolve. ``connected``: for each member id, the ids of its connected peers. ``lost``: the
     hexadecimal ids of members whose data is gone. Unless it responds, such a member matches no desired node, whatever
-    its address.
+    its address. ``ports``: the ports of each desired node.
     """
 
     reports: Mapping[str, MemberStatus]
@@ -49,6 +52,7 @@ class ClusterSnapshot(NamedTuple):
     addresses: Mapping[str, AbstractSet[str]] = {}
     connected: Mapping[int, AbstractSet[int]] = {}
     lost: AbstractSet[str] = frozenset()
+    ports: Mapping[str, NodePorts] = {}
 
 
 def main_list(reports: Sequence[MemberStatus]) -> Optional[MemberStatus]:
@@ -70,11 +74,12 @@ def main_list(reports: Sequence[MemberStatus]) -> Optional[MemberStatus]:
 def names_of(snapshot: ClusterSnapshot, members: Sequence[Listed]) -> dict[int, str]:
     """Map each member id to the member's name in a plan, which is the name of its desired node if it has one."""
     names = {report.status.member: name for name, report in sorted(snapshot.reports.items(), reverse=True)}
-    for member in members:
-        if member.id not in names and member.id not in snapshot.others and member.hex not in snapshot.lost:
-            node = next(
-                (name for name, own in snapshot.silent.items() if _found_at(member.hosts, snapshot) & own), None
-            )
+    unnamed = [one for one in members if one.id not in {*names, *snapshot.others} and one.hex not in snapshot.lost]
+    for fits in (_has_client_port, _has_peer_port, partial(_is_alone_on_host, members)):
+        for member in (one for one in unnamed if one.id not in names):
+            hosts = _found_at(member.hosts, snapshot)
+            on_host = (name for name, own in snapshot.silent.items() if hosts & own)
+            node = next((name for name in on_host if fits(member, snapshot.ports.get(name, _NO_PORTS))), None)
             if node and node not in names.values():
                 names[member.id] = node
     taken = {*snapshot.reports, *snapshot.silent, *names.values()}
@@ -84,6 +89,20 @@ def names_of(snapshot: ClusterSnapshot, members: Sequence[Listed]) -> dict[int, 
             names[member.id] = f"{own} ({member.hex})" if own in taken else own
             taken.add(names[member.id])
     return names
+
+
+def _has_client_port(member: Listed, ports: NodePorts) -> bool:
+    """Return True unless the node's client port rules the member out. Users also list a peer port by mistake."""
+    return not ports.client or ports.client in ports_in((*member.clients, *member.peers))
+
+
+def _has_peer_port(member: Listed, ports: NodePorts) -> bool:
+    return ports.peer in ports_in(member.peers)
+
+
+def _is_alone_on_host(members: Sequence[Listed], member: Listed, _ports: NodePorts) -> bool:
+    """Return True if no other member shares the host. The listed port may be forwarded to the member's own."""
+    return all(set(member.hosts).isdisjoint(other.hosts) for other in members if other.id != member.id)
 
 
 def other_names(snapshot: ClusterSnapshot, members: Sequence[Listed], names: Mapping[int, str]) -> dict[str, str]:
@@ -99,7 +118,8 @@ def other_names(snapshot: ClusterSnapshot, members: Sequence[Listed], names: Map
         if member.hex not in snapshot.lost or member.id in answered:
             # Members may share the URL for clients, such as that of a proxy.
             own = _found_at(filter(None, map(host_of, member.peers)), snapshot)
-            at_its_place = (node for node, addresses in snapshot.silent.items() if own & addresses)
+            on_host = (node for node, addresses in snapshot.silent.items() if own & addresses)
+            at_its_place = (node for node in on_host if _has_client_port(member, snapshot.ports.get(node, _NO_PORTS)))
             found.update((node, names[member.id]) for node in at_its_place if node not in snapshot.strangers)
     return {node: name for node, name in found.items() if node not in names.values()}
 
@@ -112,7 +132,7 @@ def table_of(snapshot: ClusterSnapshot, main: MemberStatus, desired: AbstractSet
     """
     names = names_of(snapshot, main.members)
     entries = tuple(
-        _entry(member, names, snapshot, main.members)._replace(may_be=_may_be(member, names, snapshot, desired))
+        _entry(member, names, snapshot, main.members)._replace(may_be=_may_be(member, names, snapshot, desired, main))
         for member in main.members
     )
     leader = next((report.status.leader for report in _all_reports(snapshot) if report.proven), None)
@@ -182,7 +202,7 @@ def _alarmed(kind: str, main: MemberStatus, names: Mapping[int, str]) -> str:
 
 
 def _may_be(
-    member: Listed, names: Mapping[int, str], snapshot: ClusterSnapshot, desired: AbstractSet[str]
+    member: Listed, names: Mapping[int, str], snapshot: ClusterSnapshot, desired: AbstractSet[str], main: MemberStatus
 ) -> Optional[str]:
     """Return the unresponsive desired node that this undesired member could be.
 
@@ -192,8 +212,19 @@ def _may_be(
         return None
     own = _found_at(member.hosts, snapshot)
     is_unknown = not all(snapshot.addresses.get(host) for host in member.hosts)
+    places = places_in((*member.clients, *member.peers))
+    places |= {(address, port) for host, port in places for address in snapshot.addresses.get(host, ())}
+    for node, ports in sorted(snapshot.ports.items()):
+        if node in desired and places & ports.unqueried:
+            return node
+    # A node with the client port of a started member is that member. Any other port may be a typing error.
+    identified = {
+        names[one.id]
+        for one in main.members
+        if snapshot.ports.get(names[one.id], _NO_PORTS).client in ports_in(one.clients) - ports_in(member.clients)
+    }
     for node, addresses in sorted(snapshot.silent.items()):
-        if own & addresses:
+        if own & addresses and node not in identified:
             return node
         if node not in names.values() and (is_unknown or not any(map(canonical, addresses))):
             return node
@@ -206,7 +237,7 @@ def peer_url_of(members: Sequence[Listed], host: str, port: int) -> str:
     return f"{'https' if is_encrypted else 'http'}://{f'[{host}]' if ':' in host else host}:{port}"
 
 
-def start_of(members: Sequence[Listed], peer_url: str, name: str) -> dict[str, str]:
+def start_of(members: Sequence[Listed], peer_url: str, name: str, client_port: Optional[int] = None) -> dict[str, str]:
     """Return the environment variables with which etcd has to be started on a newly added member."""
     others = [f"{member.name}={url}" for member in members if member.name for url in member.peers]
     host = host_of(peer_url) or ""
@@ -214,7 +245,7 @@ def start_of(members: Sequence[Listed], peer_url: str, name: str) -> dict[str, s
     # etcd listens on addresses, not on names.
     listens = shown if canonical(host) else "0.0.0.0"  # noqa: S104 - as the host's own name has it
     client = next((url for member in members for url in member.clients), "http://:2379")
-    scheme, port = client.partition("://")[0], client.rpartition(":")[2].strip("/")
+    scheme, port = client.partition("://")[0], client_port or client.rpartition(":")[2].strip("/")
     return {
         "ETCD_NAME": name,
         "ETCD_LISTEN_PEER_URLS": peer_url.replace(shown, listens),
@@ -250,12 +281,18 @@ def _entry(member: Listed, names: Mapping[int, str], snapshot: ClusterSnapshot, 
         lost_by = [one for one, connected in snapshot.connected.items() if one in voters and member.id not in connected]
         state = DEAD if 2 * len(lost_by) > len(voters) else SILENT
     hosts = tuple(member.hosts)
-    start = start_of(members, member.peers[0], names[member.id]) if state == UNSTARTED and member.peers else {}
+    port = snapshot.ports.get(names[member.id], _NO_PORTS).client
+    start = start_of(members, member.peers[0], names[member.id], port) if state == UNSTARTED and member.peers else {}
     return Entry(
         names[member.id],
         member.hex,
         state,
-        (*filter(None, [member.name]), *hosts, *(url.partition("://")[2] for url in member.peers), member.hex),
+        (
+            *filter(None, [member.name]),
+            *hosts,
+            *(url.partition("://")[2] for url in (*member.peers, *member.clients)),
+            member.hex,
+        ),
         not member.learner,
         todo=start_advice(start) if start else "",
         start=tuple(start.items()),
