@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import itertools
+import re
 import threading
 import time
 from contextlib import ExitStack
@@ -15,6 +16,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import generated_scripts
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.driver import RabbitDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Outcome
@@ -24,6 +26,36 @@ from tests.harness.amqp import Publisher, client, connecting
 from tests.harness.erlang.rabbitmq import Rabbits, cluster, without_disk
 from tests.harness.erlang.rabbitmq_runs import AT_ONCE, LIVE, heal, params, refusals
 from tests.harness.waiting import wait_until
+
+
+@pytest.mark.long
+def test_every_function_that_a_script_calls_exists_or_is_guarded(rabbits: Rabbits) -> None:
+    scripts = {name: text for name, text in vars(generated_scripts).items() if re.fullmatch("[A-Z][A-Z_]+", name)}
+    with rabbits(1) as (node,):
+        # A guard is also false for a module that is not loaded, so evaluate the guards before the checker loads any.
+        guards = set(re.findall(r"function_exported\((\w+),\s(\w+),\s(\d+)\)", "".join(scripts.values())))
+        assert guards
+        for module, function, arity in guards:
+            guard = f"erlang:function_exported({module}, {function}, {arity})"
+            assert node.eval(guard) == node.eval(f"begin code:ensure_loaded({module}), {guard} end"), guard
+        if node.eval("erlang:function_exported(rabbit_mnesia, join_cluster, 2)") == "false":
+            del scripts["FORGET_EMPTIED"]  # only sent to clusters that use Mnesia
+        assert {name: node.missing_functions(text) for name, text in scripts.items()} == dict.fromkeys(scripts, set())
+
+        for correct, wrong, expected in (
+            (
+                "rabbit_quorum_queue:shrink_all(",
+                "rabbit_quorum_queue:shrink_all(all, ",
+                "rabbit_quorum_queue:shrink_all/2",
+            ),
+            ("revive,", "revived,", "rabbit_maintenance:revived/0"),  # in an rpc:call
+            ("query_replication_state", "query_state", "osiris_writer:query_state/1"),  # in a try
+            ("rabbit_vhost:list_names", "Module:list_names", "a call with a computed name, which cannot be checked"),
+        ):
+            assert node.missing_functions(scripts["FORGET"].replace(correct, wrong)) == {expected}
+        for guard, expected in (("lists, absent, 0", set()), ("lists, sort, 1", {"lists:absent/0"})):
+            body = f"case erlang:function_exported({guard}) of true -> lists:absent(); false -> ok end"
+            assert node.missing_functions(f"F@main = fun F@main(_) -> {body} end") == expected
 
 
 def test_three_fresh_nodes_become_one_cluster_and_a_dead_one_is_replaced(rabbits: Rabbits, tmp_path: Path) -> None:

@@ -213,6 +213,17 @@ class Rabbit(Beam):
         """By its member table."""
         return self.names("mnesia:system_info(running_db_nodes)") == {self.name}
 
+    def missing_functions(self, script: str) -> set[str]:
+        """Return the functions that a generated script would call here, and that this release does not have."""
+        checker = Path(__file__).with_name("missing_functions.erl")
+        compiled = f'{{ok, Module, Code}} = compile:file("{checker}", [binary, warnings_as_errors])'
+        load = f'begin {compiled}, code:load_binary(Module, "", Code) end'
+        self.eval(f"erlang:module_loaded(missing_functions) orelse {load}")
+        path = self.home / "script.txt"
+        path.write_text(script)
+        found = self.eval(f'{{text, lists:join(";", missing_functions:in_file("{path}"))}}')
+        return set(filter(None, found.split(";")))
+
     def _is_newer(self) -> bool:
         """Whether it has the functions that serve Mnesia and Khepri."""
         return self.eval("erlang:function_exported(rabbit_db_cluster, join, 2)") == "true"

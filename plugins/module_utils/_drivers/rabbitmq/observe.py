@@ -15,12 +15,12 @@ from ..._model.errors import PortForwardError, UnreachableError
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import Topology
-from ..common.beam.forms import script
 from ..common.beam.members import BeamMembers
 from .cluster_queries import GONE, at_risk_call, at_risk_in, is_gone_call, replica_status_call, replica_status_in
+from .generated_scripts import CLUSTER_DEFINITIONS
 from .replies import NO_QUEUES, RabbitView, ReplicaStatus, definitions_in
+from .script_parts import script_call
 from .table_builder import Departing, Views, emptied, main_of, table_of, with_losses, without_links
-from .view import DEFINITIONS
 
 _WITNESSES = 2
 _HOST = 2.0
@@ -79,7 +79,7 @@ class ClusterObserver:
 
     async def _declared(self, main: RabbitView) -> dict[str, int]:
         try:
-            return definitions_in(await self._members.call(main.observer, script(DEFINITIONS, {})))
+            return definitions_in(await self._members.call(main.observer, script_call(CLUSTER_DEFINITIONS)))
         except (UnreachableError, BadRpc):
             return {}
 

@@ -1,0 +1,189 @@
+%% Copyright (c) 2026, the selfheal.cluster maintainers
+%% GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+%% SPDX-License-Identifier: GPL-3.0-or-later
+
+%% Removes a member and its replicas from the cluster. Runs on another member. If the node runs, this STOPS IT AND
+%% DELETES ITS DATABASE.
+%%
+%% Inputs
+%%   node            the member to remove
+%%   members         the running members, which are locked against other changes
+%%   store           mnesia | khepri
+%%   is_running      true if the plan is to remove a running node, false for a dead node
+%%   accepted_loss   the queues and streams that may be lost, such as <<"queue:shop/orders">>
+%%   timeout         milliseconds for each remote call, and for Khepri to apply the removal
+%% Result
+%%   ok
+%%   aborted                           another change holds the lock
+%%   runs                              the node was dead, and is connected by now
+%%   {critical, Count}                 queues or streams need the node for their quorum
+%%   {clients, Count}                  some clients could not be disconnected
+%%   {lost, [{Kind, VHost, Name}]}     these would be lost, and are not in accepted_loss
+%%   {behind, [{Kind, VHost, Name}]}   the other replicas of this stream have not caught up
+%%   {copies_left, Count}              queues or streams still list a replica on the node
+%%   {not_stopped, Error}              RabbitMQ did not stop on the node
+%%   {failed, Reason}                  an exception while a running node was being removed
+%%   anything else                     an error of RabbitMQ
+%% Steps
+%%   1. Take the lock.
+%%   2. For a dead node, check that it is still disconnected. For a running node, check that no queue needs it for its
+%%      quorum, and disconnect its clients.
+%%   3. Check again that only accepted queues and streams would be lost.
+%%   4. Wait until the other replicas of each stream have caught up.
+%%   5. Remove the node's replicas, and wait until no queue or stream lists them.
+%%   6. Stop and reset a running node.
+%%   7. Forget the node. With Khepri, wait until this member has applied the change.
+%%   If a step fails, a running node serves clients again.
+-module(forget).
+-export([main/1]).
+-import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1]).
+-import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
+-import(queues, [replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, queue_label/1, queues_at_risk/2]).
+
+main(#{node := Node, members := Members, is_running := IsRunning} = Inputs) ->
+    with_change_lock(Members, fun() ->
+        case {IsRunning, lists:member(Node, nodes())} of
+            {false, true} -> runs;
+            {false, false} -> remove_if_safe(Inputs);
+            {true, _} -> remove_running(Inputs)
+        end
+    end).
+
+remove_running(#{node := Node, timeout := Timeout} = Inputs) ->
+    case quorum_critical_queues(Node, Timeout) of
+        [] ->
+            Maintenance = begin_maintenance(Node, Timeout),
+            Result = try
+                case disconnect_clients(Node, Maintenance, Timeout) of
+                    ok -> remove_if_safe(Inputs);
+                    NotDisconnected -> NotDisconnected
+                end
+            catch
+                _:Reason -> {failed, Reason}
+            end,
+            Result =:= ok orelse end_maintenance(Node, Maintenance, Timeout),
+            Result;
+        Critical when is_list(Critical) ->
+            {critical, length(Critical)};
+        Error ->
+            Error
+    end.
+
+quorum_critical_queues(Node, Timeout) ->
+    case erlang:function_exported(rabbit_upgrade_preparation, list_with_minimum_quorum_for_cli, 0) of
+        true -> rpc:call(Node, rabbit_upgrade_preparation, list_with_minimum_quorum_for_cli, [], Timeout);
+        false -> rpc:call(Node, rabbit_quorum_queue, list_with_minimum_quorum_for_cli, [], Timeout)
+    end.
+
+remove_if_safe(#{node := Node, accepted_loss := AcceptedLoss} = Inputs) ->
+    case [Label || Label <- queues_at_risk(Node, []), not is_accepted(Label, AcceptedLoss)] of
+        [] ->
+            IsBehind = fun(Queue) -> is_stream(Queue) andalso not other_replicas_catch_up(Queue, Node) end,
+            case lists:search(IsBehind, queues_to_preserve(Node, AcceptedLoss)) of
+                false -> remove_member(Inputs);
+                {value, Stream} -> {behind, [queue_label(Stream)]}
+            end;
+        AtRisk ->
+            {lost, AtRisk}
+    end.
+
+is_accepted({Kind, VHost, Name}, AcceptedLoss) ->
+    lists:member(<<Kind/binary, ":", VHost/binary, "/", Name/binary>>, AcceptedLoss).
+
+%% Return the quorum queues and streams that have a replica on Node and must not be lost.
+queues_to_preserve(Node, AcceptedLoss) ->
+    [Queue || Queue <- rabbit_amqqueue:list(), needs_majority(Queue), has_replica_on(Node, Queue),
+              not is_accepted(queue_label(Queue), AcceptedLoss)].
+
+%% Wait until a majority of the other replicas has the offset that is the newest now. A new replica of a stream is
+%% listed long before it has all data.
+other_replicas_catch_up(Stream, Node) ->
+    Others = replica_nodes(Stream) -- [Node],
+    case [Offset || {Offset, _} <- maps:values(replication_state(Stream))] of
+        [] ->
+            false;
+        Offsets ->
+            Newest = lists:max(Offsets),
+            wait_until(fun() ->
+                State = replication_state(Stream),
+                CaughtUp = [Other || Other <- Others, element(1, maps:get(Other, State, {-1, 0})) >= Newest],
+                2 * length(CaughtUp) > length(Others)
+            end)
+    end.
+
+%% Return #{Node => {Offset, Timestamp}}, which is empty if the writer does not respond.
+replication_state(Stream) ->
+    try osiris_writer:query_replication_state(amqqueue:get_pid(Stream)) catch _:_ -> #{} end.
+
+%% A stream's list of replicas changes some time after its replicas do.
+remove_member(#{node := Node, store := Store, is_running := IsRunning, accepted_loss := AcceptedLoss,
+                timeout := Timeout}) ->
+    remove_replicas(Node, IsRunning),
+    Remaining = fun() ->
+        [Queue || Queue <- queues_to_preserve(Node, AcceptedLoss),
+                  can_remove_dead_stream_replicas() orelse IsRunning orelse not is_stream(Queue)]
+    end,
+    case {wait_until(fun() -> Remaining() =:= [] end), IsRunning} of
+        {true, false} -> forget_node(Node, Store, Timeout);
+        {true, true} -> reset_and_forget(Node, Store, Timeout);
+        {false, _} -> {copies_left, length(Remaining())}
+    end.
+
+%% On 3.10 a stream cannot remove its replica on a dead node.
+can_remove_dead_stream_replicas() ->
+    erlang:function_exported(rabbit_stream_queue, delete_all_replicas, 1).
+
+remove_replicas(Node, IsRunning) ->
+    rabbit_quorum_queue:shrink_all(Node),
+    case can_remove_dead_stream_replicas() of
+        true ->
+            rabbit_stream_queue:delete_all_replicas(Node);
+        false ->
+            [try rabbit_stream_queue:delete_replica(VHost, Name, Node) catch _:_ -> error end
+             || IsRunning, Queue <- rabbit_amqqueue:list(), is_stream(Queue),
+                {resource, VHost, _, Name} <- [amqqueue:get_name(Queue)]]
+    end.
+
+%% A reset notifies the other members, deletes the node's data, and disconnects the node, also from this member.
+reset_and_forget(Node, Store, Timeout) ->
+    case rpc:call(Node, rabbit, stop, [], Timeout) of
+        ok ->
+            case reset_node(Node, Timeout) of
+                ok ->
+                    forget_node(Node, Store, Timeout);
+                {badrpc, nodedown} ->
+                    forget_node(Node, Store, Timeout);
+                ResetError ->
+                    rpc:call(Node, rabbit, start, [], Timeout),
+                    ResetError
+            end;
+        StopError ->
+            {not_stopped, StopError}
+    end.
+
+reset_node(Node, Timeout) ->
+    case erlang:function_exported(rabbit_db, reset, 0) of
+        true -> rpc:call(Node, rabbit_db, reset, [], Timeout);
+        false -> rpc:call(Node, rabbit_mnesia, reset, [], Timeout)
+    end.
+
+forget_node(Node, Store, Timeout) ->
+    Result = try
+        case has_db_cluster() of
+            true -> rabbit_db_cluster:forget_member(Node, false);
+            false -> rabbit_mnesia:forget_cluster_node(Node, false)
+        end
+    catch
+        throw:Thrown -> Thrown
+    end,
+    case Result of
+        ok -> await_metadata(Store, Timeout);
+        {error, {not_a_cluster_node, _}} -> await_metadata(Store, Timeout);
+        _ -> Result
+    end.
+
+await_metadata(Store, Timeout) ->
+    case Store =:= khepri andalso erlang:function_exported(rabbit_khepri, fence, 1) of
+        true -> rabbit_khepri:fence(Timeout);
+        false -> ok
+    end.
