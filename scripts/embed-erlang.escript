@@ -9,7 +9,7 @@
 %%
 %% A broker evaluates a script with erl_eval and loads no module. So each function that main/1 needs becomes a fun,
 %%
-%%     name(X) -> other(X).    becomes    F@name = fun F@name(X) -> F@other(X) end,
+%%     name(X) -> other(X).    becomes    F@name = fun (X) -> F@other(X) end,
 %%
 %% and the script ends with F@main(Script@inputs). The tokens are copied, so every OTP release gives the same output.
 -module(embed_erlang).
@@ -118,8 +118,16 @@ callees_first(Name, Translated, Callers, Done) ->
             lists:foldl(Visit, Done, [Callee || {function, Callee} <- maps:get(Name, Translated, [])]) ++ [Name]
     end.
 
-binding(Name, Parts) ->
-    words([{function, Name}, space, "=", space, "fun", space] ++ Parts ++ [space, "end,"], "").
+%% Only a recursive function becomes a named fun, which is slower to evaluate.
+binding(Name, [{function, Name} | AfterName] = Named) ->
+    Anonymous = without_clause_names(AfterName),
+    Clauses = case lists:member({function, Name}, Anonymous) of true -> Named; false -> Anonymous end,
+    words([{function, Name}, space, "=", space, "fun", space] ++ Clauses ++ [space, "end,"], "").
+
+without_clause_names([";", space, {function, _} | Rest]) -> [";", space | without_clause_names(Rest)];
+without_clause_names([";", space, space | Rest]) -> without_clause_names([";", space | Rest]);
+without_clause_names([Part | Rest]) -> [Part | without_clause_names(Rest)];
+without_clause_names([]) -> [].
 
 words([], Word) -> [Word];
 words([space | Rest], "") -> words(Rest, "");

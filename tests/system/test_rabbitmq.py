@@ -55,7 +55,7 @@ def test_every_function_that_a_script_calls_exists_or_is_guarded(rabbits: Rabbit
             assert node.missing_functions(scripts["FORGET"].replace(correct, wrong)) == {expected}
         for guard, expected in (("lists, absent, 0", set()), ("lists, sort, 1", {"lists:absent/0"})):
             body = f"case erlang:function_exported({guard}) of true -> lists:absent(); false -> ok end"
-            assert node.missing_functions(f"F@main = fun F@main(_) -> {body} end") == expected
+            assert node.missing_functions(f"F@main = fun (_) -> {body} end") == expected
 
 
 def test_three_fresh_nodes_become_one_cluster_and_a_dead_one_is_replaced(rabbits: Rabbits, tmp_path: Path) -> None:

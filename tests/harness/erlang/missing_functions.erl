@@ -8,14 +8,14 @@
 %% erlang:function_exported/3, and the branches of `case Store of` for a store that the release does not have.
 %% A try is not a guard, because it would hide a misspelled name.
 -module(missing_functions).
--export([in_file/1, stores/0]).
+-export([in_file/1]).
 
 %% Return the problems as sorted lines of text.
 in_file(Path) ->
     {ok, Source} = file:read_file(Path),
     {ok, Tokens, _} = erl_scan:string(binary_to_list(Source) ++ "."),
     {ok, Expressions} = erl_parse:parse_exprs(Tokens),
-    Functions = maps:from_list([{Name, Clauses} || {match, _, {var, _, Name}, {named_fun, _, _, Clauses}} <- Expressions]),
+    Functions = maps:from_list([{Name, Fun} || {match, _, {var, _, Name}, Fun} <- Expressions]),
     lists:usort([lists:flatten(Problem) || Problem <- visit([{uses, 'F@main'}], Functions, [])]).
 
 stores() ->
@@ -66,7 +66,7 @@ value({call, _, {remote, _, {atom, _, erlang}, {atom, _, function_exported}}, Ar
     apply(fun exists/3, [erl_parse:normalise(Argument) || Argument <- Arguments]);
 value({call, _, {var, _, Name}, []}, Functions) ->
     case Functions of
-        #{Name := [{clause, _, [], [], [Body]}]} -> value(Body, Functions);
+        #{Name := {'fun', _, {clauses, [{clause, _, [], [], [Body]}]}}} -> value(Body, Functions);
         _ -> unknown
     end;
 value({op, _, 'andalso', Left, Right}, Functions) ->

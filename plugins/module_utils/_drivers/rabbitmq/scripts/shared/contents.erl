@@ -4,12 +4,15 @@
 
 %% Lists what a broker holds: its data and its definitions.
 -module(contents).
--export([local_data/0, down_queues/1, definitions/0, hash/1, qualified/2]).
+-export([local_data/0, can_list_down_queues/0, down_queues/1, definitions/0, hash/1, qualified/2]).
 
 %% Return {Kind, Name} for everything that cannot be declared again: queues, bindings, and virtual hosts that are down.
 local_data() ->
     VHosts = rabbit_vhost:list_names(),
-    Down = [amqqueue:get_name(Queue) || Queue <- down_queues(VHosts)],
+    Down = case can_list_down_queues() of
+        true -> [amqqueue:get_name(Queue) || Queue <- down_queues(VHosts)];
+        false -> []
+    end,
     [{<<"queue">>, Name} || {resource, _, _, Name} <- rabbit_amqqueue:list_names() ++ Down]
         ++ [{<<"virtual host that is down:">>, VHost}
             || VHost <- VHosts, not rabbit_vhost_sup_sup:is_vhost_alive(VHost)]
@@ -17,12 +20,12 @@ local_data() ->
         ++ [{<<"binding">>, element(3, Binding)}
             || VHost <- VHosts, Binding <- rabbit_binding:list(VHost), element(4, element(2, Binding)) =/= <<>>].
 
+can_list_down_queues() ->
+    erlang:function_exported(rabbit_amqqueue, list_down, 1).
+
 %% Return the queues that the usual list omits, such as the queues of a virtual host that did not start.
 down_queues(VHosts) ->
-    case erlang:function_exported(rabbit_amqqueue, list_down, 1) of
-        true -> [Queue || VHost <- VHosts, Queue <- rabbit_amqqueue:list_down(VHost)];
-        false -> []
-    end.
+    [Queue || VHost <- VHosts, Queue <- rabbit_amqqueue:list_down(VHost)].
 
 %% Return {Kind, Name, Hash} for each definition. The hash of a user covers its name and tags, and not its password,
 %% which each node salts differently.

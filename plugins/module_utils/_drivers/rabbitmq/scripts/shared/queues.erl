@@ -7,7 +7,7 @@
 -export([replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, quorum_queues/0, find_quorum_queue/2,
          queue_label/1, queues_at_risk/2]).
 -import(cluster, [connected_nodes/0]).
--import(contents, [down_queues/1]).
+-import(contents, [can_list_down_queues/0, down_queues/1]).
 
 %% Return the nodes that are listed with a replica, running or not. A classic queue has its own node and its
 %% synchronised mirrors.
@@ -58,7 +58,10 @@ queue_label(Queue) ->
 %% Return the sorted labels of the queues and streams that would lose their last replica or their quorum with Node.
 %% EmptiedNodes have already lost their replicas, and will rejoin.
 queues_at_risk(Node, EmptiedNodes) ->
-    Down = down_queues(rabbit_vhost:list_names()),
+    Down = case can_list_down_queues() of
+        true -> down_queues(rabbit_vhost:list_names());
+        false -> []
+    end,
     lists:usort([queue_label(Queue) || Queue <- rabbit_amqqueue:list() ++ Down, is_at_risk(Queue, Node, EmptiedNodes)]).
 
 %% Half of the replicas hold all messages between them. An emptied Node rejoins, so with its vote they elect a leader.
