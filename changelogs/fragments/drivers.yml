@@ -23,6 +23,9 @@ minor_changes:
     Driver ``rabbitmq`` - joins new nodes that have no data, and removes members that are gone, for RabbitMQ 3.10 to 4.3. What no other member has a copy of
     is lost only if ``policy.accept_loss`` names it. A member that lost its disk is given new copies of its quorum queues,
     also if Khepri has made it a member again by itself.
+  - >-
+    Driver ``rabbitmq`` - the Erlang code that it evaluates on the brokers can be reviewed in ``plugins/module_utils/_drivers/rabbitmq/scripts``,
+    one documented file for each operation.
   - Driver ``exec`` - works with any system that has commands to list, connect and disconnect its members. It is tested with Serf.
   - >-
     Role ``converge`` - Ansible task files can take the place of a driver (``topology_list_nodes_tasks``, ``topology_connect_tasks``,
