@@ -13,3 +13,7 @@ minor_changes:
   - Check mode and ``membership_info`` no longer predict connects that no member can make, such as those of a node that does not run.
   - Module ``membership`` - a run that takes long says what it is waiting for.
   - Callback ``selfheal.cluster.summary`` - prints the table of topologies, warnings and failures, and nothing else.
+  - Playbook ``selfheal.cluster.check`` - the line of a topology, and ``text`` in ``check_output``, name the nodes at fault.
+  - Playbook ``selfheal.cluster.status`` and the status page - etcd and RabbitMQ clusters are shown as a member list with their quorum, and changes are
+    named by their operation, such as ``added learner``. ``picture`` and ``--diff`` list their members instead of links.
+  - The playbooks no longer warn of what their report shows. The modules return the explanation of each refusal as ``refusal_causes``, and ``keeps_table``.

@@ -13,6 +13,7 @@ from ansible.utils.display import Display
 
 from ..module_utils._model.reasons import Verdict
 from ..module_utils._private_api import hide_task_source
+from ..module_utils._results.findings import without_findings
 from ..modules import membership, membership_info
 from ..plugin_utils._execution.fleet import Fleet
 from ..plugin_utils._execution.role_options import RoleOptions
@@ -45,7 +46,10 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         hide_task_source(self._task)  # lines of our playbooks say nothing about the user's cluster
         if self._task.args.get("step") == "next":  # validation would copy the whole log of steps
-            return {"changed": False, **step_for(**self._task.args["data"])}
+            return {
+                "changed": False,
+                **step_for(**self._task.args["data"], is_reported="__playbook_step" in (task_vars or {})),
+            }
         return {"changed": False, **self._step(self.validate_argument_spec(_SPEC)[1], task_vars or {})}
 
     def _step(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -74,7 +78,11 @@ class ActionModule(ActionBase):
             return {}
         if self._task.diff:
             show_diffs(fleet.results)
-        warnings = [warning for result in fleet.results.values() for warning in result.pop("warnings", ())]
+        warnings = [
+            warning
+            for result in fleet.results.values()
+            for warning in without_findings(result.pop("warnings", ()), result)
+        ]
         return {
             "topologies": {host: {"changed": False, "failed": False, **one} for host, one in fleet.results.items()},
             "pending": fleet.pending,

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
@@ -15,6 +16,7 @@ from ._model.results import Returned
 from ._model.suggestions import unknown_options
 from ._private_api import verbosity_of
 from ._reconcile.debug_log import capture
+from ._results.findings import REPORTED_VARIABLE, without_findings
 
 DEBUG_VERBOSITY = 3
 """From this verbosity on (``-vvv``), a result has the key ``debug_log``."""
@@ -102,8 +104,9 @@ def run(command: Command) -> NoReturn:
     module = ClusterModule(argument_spec=command.spec, supports_check_mode=True)  # type: ignore[no-untyped-call]
     done = execute(command, module.request)
     values = module.request.masked(done.returned.values)
-    for warning in done.returned.warnings:
-        module.warn(str(module.request.masked(warning)))
+    warnings = [str(module.request.masked(warning)) for warning in done.returned.warnings]
+    for warning in without_findings(warnings, values) if os.environ.get(REPORTED_VARIABLE) else warnings:
+        module.warn(warning)
     if done.problem is None:
         module.exit_json(**values)
     module.fail_json(done.problem, exception=done.traceback, **values)

@@ -218,6 +218,22 @@ islands:
   elements: list
   sample:
     - [chat@10.0.0.1, chat@10.0.0.2]
+refusal_causes:
+  description: The explanations of RV(refused). Nodes that are refused for the same cause share one entry.
+  returned: always
+  type: list
+  elements: dict
+  sample:
+    - action: prune
+      reason: prune_off
+      nodes: [chat@10.0.0.5]
+      detail: policy.prune is false
+keeps_table:
+  description: Whether the cluster keeps a member table, as etcd and RabbitMQ do, instead of links. It is V(false) if
+    the run ended before it made a plan.
+  returned: always
+  type: bool
+  sample: false
 unreachable_nodes:
   description: The nodes that gave no answer, from name to reason.
   returned: always

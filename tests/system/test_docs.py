@@ -35,6 +35,7 @@ from tests.harness.docs.code_blocks import GUIDES, SHELL, Block, all_blocks
 from tests.harness.docs.used_by_tests import texts_of
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
+from tests.harness.report.results import member, table_result
 
 EXAMPLES = ROOT / "docs" / "examples"
 
@@ -260,6 +261,14 @@ def _table(block: Block, ansible: Ansible) -> None:
     assert {line.strip().partition(":")[0] for line in lines if line not in rows} <= names
 
 
+def _member_list(block: Block, ansible: Ansible) -> None:
+    """Its headings and its quorum line are those that are printed for such members."""
+    members = [member(1, endpoint="x"), member(2), member(3, "dead")]
+    printed = [line.text.split() for line in table_of([reading("kv", table_result(members))])]
+    title, headings, *_rows, quorum = (line.split() for line in block.text.splitlines())
+    assert [title, headings, quorum] == [*printed[:2], printed[5]]
+
+
 def _check_lines(block: Block, ansible: Ansible) -> None:
     assert {line.split(": ")[1] for line in block.text.splitlines()} <= LABELS
 
@@ -328,6 +337,7 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "a picture": (lambda block: (block.page, block.language) == ("architecture.rst", "text"), _picture),
     "a debug log": (lambda block: " chat: discover took " in block.text, _debug_log),
     "a table": (lambda block: block.text.startswith("TOPOLOGY "), _table),
+    "a member list": (lambda block: block.text.startswith("kv: etcd members"), _member_list),
     "story of a node": (lambda block: "\n  discovery  " in block.text, _story),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _mistake),
     "lines of a check": (lambda block: (block.page, block.language) == ("monitoring.rst", "text"), _check_lines),

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import threading
 from pathlib import Path
 
@@ -13,7 +14,7 @@ import pytest
 import yaml
 
 from tests.harness.ansible.command import Ansible
-from tests.harness.etcd import Member, etcds
+from tests.harness.etcd import Member, etcds, hex_ids
 from tests.harness.waiting import wait_until
 
 STARTS = """
@@ -60,5 +61,13 @@ def test_one_run_replaces_two_members(ansible: Ansible, tmp_path: Path) -> None:
         for newcomer in newcomers:
             threading.Thread(target=_starts, args=(newcomer, everyone, tmp_path, over), daemon=True).start()
         run = ansible.playbook("selfheal.cluster.converge", "-i", str(file)).ok()
+        status = ansible.playbook("selfheal.cluster.status", "-i", str(file), "-v").ok()
+        ids = hex_ids(members[0])
         over.set()
     assert "kv whole 3/3" in " ".join(run.output.split()), run.output
+    assert "  kv: promoted kv3" in run.stdout.splitlines()
+    listed = re.findall(r"^  (kv\d) +(\w+) +(leader|voter) +running +3\.", status.stdout, re.MULTILINE)
+    assert [name for name, _id, _role in listed] == ["kv1", "kv2", "kv3"], status.stdout
+    assert {number for _name, number, _role in listed} == set(ids)
+    assert "quorum 2: 1 failure tolerated" in status.stdout
+    assert "kv: 3 desired, 3 members, quorum 2" in status.stdout

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -143,8 +144,47 @@ def test_who_was_connected_and_pruned_is_named_and_a_failure_is_told_once(ansibl
     assert f"  chat: connected {first}" in shown
     assert f"  chat: pruned {pruned}" in shown
     assert any(line.startswith("  chat: no answer from app@127.0.0.99: ") for line in shown)
+    assert run.output.count("no answer") == 1, run.output
     assert run.output.count("pay: discovery failed, so nothing was changed") == 1
     assert COOKIE not in run.output
+
+
+@pytest.mark.parametrize("way", ["runner", "task", "module"])
+def test_each_fact_is_reported_once_and_own_tasks_keep_their_warnings(
+    ansible: Ansible, tmp_path: Path, way: str
+) -> None:
+    python = tmp_path / "python"  # another interpreter makes Ansible run the ordinary module
+    python.write_text(f'#!/bin/sh\nexec {sys.executable} "$@"\n')
+    python.chmod(0o755)
+    variables = {
+        "runner": "unused=1",
+        "task": "converge_together=false",
+        "module": f"ansible_python_interpreter={python}",
+    }
+    with beams(3) as nodes:
+        join(nodes[1:])
+        own_task = {"selfheal.cluster.membership_info": {"topology": "own", **_topology(nodes[:1], "app@127.0.0.98")}}
+        (tmp_path / "hook.yml").write_text(yaml.safe_dump([own_task]))
+        topology = {**_topology(nodes[:2], "app@127.0.0.99"), "policy": {"prune": False, "scope": ["*@*"]}}
+        file = _inventory(tmp_path, {"chat": {**topology, "on_verdict": "hook.yml"}})
+        run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
+    for fact in ("chat: no answer from app@127.0.0.99: ", f"chat: refused to prune {nodes[2].name}: prune_off: "):
+        assert run.output.count(fact) == 1, run.output
+    assert "topology 'chat': app@127.0.0.99 gave no answer" not in run.text
+    assert "refused (prune_off)" not in run.text
+    assert "[WARNING]: topology 'own': app@127.0.0.98 gave no answer" in run.text
+
+
+def test_check_names_the_nodes_and_loses_no_refusal_when_ok_hosts_are_hidden(ansible: Ansible, tmp_path: Path) -> None:
+    with beams(2) as nodes:
+        join(nodes)
+        topology = {**_topology(nodes[:1], "app@127.0.0.99"), "policy": {"prune": False, "scope": ["*@*"]}}
+        file = _inventory(tmp_path, {"chat": topology})
+        run = ansible.playbook("selfheal.cluster.check", "-i", file, ANSIBLE_DISPLAY_OK_HOSTS="false")
+    (line,) = (line for line in run.stdout.splitlines() if line.startswith("chat: "))
+    assert f"Not desired: {nodes[1].name}. Unreachable: app@127.0.0.99 (" in line
+    assert "no answer" not in run.output
+    assert run.stderr.count(f"[WARNING]: topology 'chat': refused to prune {nodes[1].name}: prune_off") == 1
 
 
 def test_the_table_is_shown_where_healthy_hosts_are_not_and_does_not_spoil_json(

@@ -29,6 +29,15 @@ class Refusal(TypedDict):
     reason: str
 
 
+class RefusalCause(TypedDict):
+    """The explanation that the refusals of ``nodes`` share."""
+
+    action: Optional[str]
+    reason: str
+    nodes: List[str]
+    detail: str
+
+
 class PlannedAction(TypedDict):
     action: str
     operation: Optional[str]
@@ -142,9 +151,11 @@ class Seen(TypedDict):
     views: Dict[str, List[str]]
     islands: List[List[str]]
     refused: List[Refusal]
+    refusal_causes: List[RefusalCause]
     unreachable_nodes: Dict[str, str]
     timings: Dict[str, float]
     picture: List[str]
+    keeps_table: bool
     table: Optional[TableSeen]
     memory: MemorySeen
 

@@ -1,20 +1,24 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The mesh as lines of text, to be grasped at a glance."""
+"""A mesh or a member table as lines of text, to be grasped at a glance."""
 
 from __future__ import annotations
 
-from typing import Iterator, Mapping, Sequence
+from typing import Iterator, Mapping, Optional, Sequence
 
 from .._model.graph import islands
-from .._model.member_table import UNSTARTED, MemberTable, TableReport
+from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberTable, TableReport
 from .._model.observation import Observation, View
+from .._model.plan import Plan
+from .causes import natural
+from .operations import verb_of
 
 MATRIX_UP_TO = 40
 """The most members that the matrix shows; a larger mesh is summarised by island."""
 
 _BOTH, _ONE_END, _NONE, _UNKNOWN, _SELF = "●", "◐", "·", "?", " "
+STATE_WORDS = {RUNS: "running", SILENT: "unresponsive", DEAD: "down", UNSTARTED: "not started"}
 
 
 def picture(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
@@ -33,6 +37,45 @@ def picture(topology: str, desired: frozenset[str], observation: Observation) ->
     if len(names) > MATRIX_UP_TO:
         return [heading, *_summary(groups, unseen, desired, observation)]
     return [heading, *_matrix([*groups, *([unseen] if unseen else [])], desired, observation)]
+
+
+def table_picture(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
+    """A heading, then one line per node with its role and state. It has no figures that change with each write.
+
+    :param predicted: what a run in check mode would do.
+    """
+    table = observation.member_table
+    planned = {action.node: action for action in (*predicted.prunes, *predicted.connects)}
+    rows = []
+    for name in natural({*desired, *(table.by_name if table else ())}):
+        remarks = list(_member_remarks(name, desired, observation))
+        if name in planned:
+            remarks.append(f"would {verb_of(planned[name].kind, planned[name].operation).infinitive} {name}")
+        rows.append((_display_name(name, table), ", ".join(remarks)))
+    width = max((len(name) for name, _remarks in rows), default=0)
+    members = f"{len(table.entries)} members, quorum {table.quorum}" if table else "no member list"
+    heading = f"{topology}: {len(desired)} desired, {members}"
+    return [heading, "", *(f"  {name:<{width}}  {remarks}".rstrip() for name, remarks in rows)]
+
+
+def _display_name(name: str, table: Optional[MemberTable]) -> str:
+    if not table or name not in table.details or table.by_name[name].state == UNSTARTED:
+        return name
+    return table.details[name].display_name or name
+
+
+def _member_remarks(name: str, desired: frozenset[str], observation: Observation) -> Iterator[str]:
+    table = observation.member_table
+    if table and name in table.by_name:
+        yield table.role_of(table.by_name[name]).value
+        yield STATE_WORDS[table.by_name[name].state]
+    else:
+        yield from ["not a member"] if table else []
+        yield from ["unreachable"] if name in observation.unreachable else []
+    if name not in desired:
+        yield "not desired"
+    if name in observation.tables:
+        yield from _partitions(observation.tables[name])
 
 
 def _matrix(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
@@ -78,24 +121,11 @@ def _remark(name: str, desired: frozenset[str], observation: Observation) -> str
         remarks.append("stopping")
     if name in observation.down:
         remarks.append("down")
-    if observation.member_table and name in observation.member_table.by_name:
-        remarks.extend(_entry(name, observation.member_table))
     if name in observation.tables:
-        remarks.extend(_table(observation.tables[name]))
+        remarks += [observation.tables[name].system, *_partitions(observation.tables[name])]
     return ", ".join(remarks)
 
 
-def _entry(name: str, table: MemberTable) -> Iterator[str]:
-    entry = table.by_name[name]
-    if name == table.leader:
-        yield "leader"
-    if entry.state == UNSTARTED:
-        yield "never started"
-    elif not entry.voter:
-        yield "no vote yet"
-
-
-def _table(table: TableReport) -> Iterator[str]:
-    yield table.system
+def _partitions(table: TableReport) -> Iterator[str]:
     if table.partitions:
         yield f"partitioned from {', '.join(sorted(table.partitions))}"

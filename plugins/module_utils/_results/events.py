@@ -47,6 +47,7 @@ class Events:
         self._before = before
         self._first: Optional[Islands] = None
         self._plan = Plan()
+        self._has_table = False
         self._desired: frozenset[str] = frozenset()
         self._connected: dict[str, Action] = {}
         self._failed: dict[str, tuple[Action, str]] = {}
@@ -63,6 +64,7 @@ class Events:
         if self._first is None:
             self._first = plan.islands
         self._desired, self._plan = desired, plan
+        self._has_table = observation.member_table is not None
         self._left = frozenset(node for node in self._pruned if self._is_out(node, observation))
 
     def did(self, outcomes: Mapping[Action, Outcome]) -> None:
@@ -113,8 +115,9 @@ class Events:
     def _joins(self) -> Iterator[RunEvent]:
         beginnings = [islands for islands in (self._first, self._before) if islands is not None]
         new = frozenset().union(*(joined(islands, self._plan.islands) for islands in beginnings))
+        reason = "it is a full member now" if self._has_table else "it is in the largest island now"
         for node in sorted(new & self._desired):
-            yield run_event("joined", node, "it is in the largest island now", self._connected.get(node))
+            yield run_event("joined", node, reason, self._connected.get(node))
 
     def _additions(self) -> Iterator[RunEvent]:
         joins = {event["node"] for event in self._joins()}

@@ -36,8 +36,10 @@ from .._model.results import (
 from .._planner.verdict import verdicts
 from .._rules.base import Rules
 from .causes import causes, few
-from .diagram import picture
+from .diagram import picture, table_picture
 from .events import Emit, Events, utc_now
+from .findings import IS_UNDER_WAY, PARTIAL_DISCOVERY, node_warnings, refusal_causes
+from .operations import verb_of
 from .waiting import report_waiting
 
 MOST_KEPT = 1000
@@ -251,12 +253,11 @@ class RunRecord:
         discovery = self.discovery or _NOT_ASKED
         texts = list(self._warnings)
         if discovery.status not in (COMPLETE, FAILED):
-            texts.append(f"the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
+            texts.append(f"{PARTIAL_DISCOVERY}{'; '.join(discovery.reasons)}")
         texts += plan.doubts
         texts += discovery.notes
         texts += [table.note for table in [self.observation.member_table] if table and table.note]
-        texts += _refusals(plan)
-        texts += [f"{few(names)} gave no answer: {reason}" for names, reason in causes(self._unreachable())]
+        texts += node_warnings(refusal_causes(plan), self._unreachable())
         return [f"topology {self._topology!r}: {text}" for text in texts]
 
     @property
@@ -323,15 +324,21 @@ class RunRecord:
                 }
                 for action in plan.refusals
             ],
+            "refusal_causes": refusal_causes(plan),
             "unreachable_nodes": self._unreachable(),
             "timings": {
                 **{phase: round(seconds, 3) for phase, seconds in self._timings.items()},
                 "total": round(time.monotonic() - self._start, 3),
             },
             "picture": self._picture(self.observation),
+            "keeps_table": self._keeps_table,
             "table": _table(self.observation.member_table),
             "memory": self.state_summary,
         }
+
+    @property
+    def _keeps_table(self) -> bool:
+        return bool(self._rules and self._rules.keeps_table)
 
     def _views(self) -> dict[str, list[str]]:
         views = self.observation.views
@@ -341,19 +348,21 @@ class RunRecord:
             chosen = [name for name in chosen if views[name].peers != everyone - {name}]
         return {name: sorted(views[name].peers) for name in chosen}
 
-    def _picture(self, observation: Observation) -> list[str]:
+    def _picture(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
         desired = self.discovery.names if self.discovery else frozenset()
+        if self._keeps_table:
+            return table_picture(self._topology, desired, observation, predicted or Plan())
         return picture(self._topology, desired, observation)
 
     def _diff(self) -> Diff:
         after = self.observation
-        if self._predicted and self._rules:
+        if self._predicted and self._rules and not self._keeps_table:
             after = self._rules.predict(self._predicted, after)
         return {
             "before_header": self._topology,
             "after_header": self._topology,
             "before": _text(self._before or []),
-            "after": _text(self._picture(after)),
+            "after": _text(self._picture(after, self._predicted)),
         }
 
 
@@ -385,25 +394,16 @@ def _step(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step
     }
 
 
-def _refusals(plan: Plan) -> Iterator[str]:
-    """Yield one warning for each refusal, with all nodes that share it."""
-    by_reason: dict[tuple[Optional[str], str], dict[str, str]] = {}
-    for action in plan.refusals:
-        by_reason.setdefault((action.refused, action.reason), {})[action.node] = action.detail
-    for (refused, reason), details in by_reason.items():
-        for names, detail in causes(details):
-            yield f"{refused} of {few(names)} refused ({reason}): {detail}"
-
-
 def _unfinished(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str:
     """Return the warning for an action that is not done."""
+    verb = verb_of(action.kind, action.operation).infinitive
     if isinstance(outcome, Failed):
         if action.kind == PRUNE:
             return f"{action.node} was not pruned: {outcome.reason}"
-        return f"{action.observer} could not connect {action.node}: {outcome.reason}"
-    what = f"{action.kind} of {action.node}"
+        return f"{action.observer} could not {verb} {action.node}: {outcome.reason}"
+    what = f"the step to {verb} {action.node}" if action.operation else f"{action.kind} of {action.node}"
     if isinstance(outcome, Pending):
-        return f"{what} is under way: {outcome.reason}" + (f" ({outcome.progress})" if outcome.progress else "")
+        return f"{what}{IS_UNDER_WAY}{outcome.reason}" + (f" ({outcome.progress})" if outcome.progress else "")
     return f"{what} may have been carried out or not, so nothing more is changed in this run: {outcome.reason}"
 
 

@@ -17,6 +17,7 @@ from ansible import constants as C
 from ansible.utils.display import Display
 
 from ...module_utils._io.text import printable
+from ...module_utils._results.operations import event_word
 from .interruption import SignalMaskedThread
 
 _EVERY = 0.2
@@ -109,7 +110,8 @@ def shown(line: bytes) -> str | None:
     try:
         event: Any = json.loads(line)
         clock = event["time"][11:19]
-        what = f"{event['event']} {event['node']}" if event["node"] else event["event"]
+        word = event_word(event["event"], event.get("operation"))
+        what = f"{word} {event['node']}" if event["node"] else word
         text = f"{event['topology']} {clock} {what}: {event['reason']}"
     except (ValueError, KeyError, TypeError, RecursionError):
         return None

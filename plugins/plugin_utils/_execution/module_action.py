@@ -22,6 +22,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ...module_utils._module import Command
+from ...module_utils._results.findings import REPORTED_VARIABLE, without_findings
 from .._inventory.variables import OWN, check_variables
 from .arguments import arguments_from, request_of, short_secrets
 from .event_tail import EventTailer, show
@@ -64,13 +65,19 @@ class ModuleAction(ActionBase):
     def _result(
         self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
     ) -> dict[str, Any]:
+        is_reported = "__playbook_step" in variables and "__converge_own_task" in variables
         if self._runner_can_stand_in(variables):
             try:
                 request = request_of(arguments, self.command.spec, self._task.check_mode)
             except (TypeError, ValueError):
                 pass  # the module reports invalid arguments in Ansible's usual words
             else:
-                return run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]
+                result = run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]
+                if is_reported and (warnings := without_findings(result.pop("warnings", ()), result)):
+                    result["warnings"] = warnings
+                return result
+        if is_reported:  # ansible-core 2.21 takes the warnings of a module before they could be filtered here
+            self._task.environment = [*(self._task.environment or ()), {REPORTED_VARIABLE: "1"}]
         with events, supervising_module():
             return self._execute_module(
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)

@@ -16,6 +16,7 @@ from ...module_utils._config.topology import check_taken, pause_of, watch_of
 from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
+from ...module_utils._results.findings import without_findings
 from ...module_utils._rules.declared import DeclaredFacts, rules_of
 from ...module_utils._strategies.registry import options_of
 from .._inventory.cluster_file import FACTS_SPEC
@@ -37,9 +38,12 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
 }
 
 
-def step_for(log: Any, strategy: Any, config: Any = None, topology: str = "default", **options: Any) -> dict[str, Any]:
+def step_for(
+    log: Any, strategy: Any, config: Any = None, topology: str = "default", is_reported: bool = False, **options: Any
+) -> dict[str, Any]:
     """Return the next step for the role's tasks; see :func:`next_step`.
 
+    :param is_reported: whether a playbook's report follows, which prints the findings in the result.
     :raises AnsibleActionFail: an option is invalid, or the log does not fit the run.
     """
     try:
@@ -62,7 +66,7 @@ def step_for(log: Any, strategy: Any, config: Any = None, topology: str = "defau
     except (PluginError, ValueError) as error:
         problem = str(error)
     else:
-        for warning in warnings:
+        for warning in without_findings(warnings, step.get("result", {})) if is_reported else warnings:
             Display().warning(warning)
         return dict(step)
     raise AnsibleActionFail(problem)

@@ -11,6 +11,7 @@ from typing import Any
 
 from ...module_utils._io.text import printable
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
+from .findings import reasons
 from .markup import clipped
 from .reading import TopologyReading, by_name
 from .table import TableLine, nodes_of
@@ -37,8 +38,14 @@ def code_of(reading: TopologyReading, allow: Collection[str] = ()) -> int:
 
 
 def line_of(reading: TopologyReading) -> str:
-    """The topology, its verdict, and the most important facts behind it."""
-    return clipped(printable(f"{reading.topology}: {status_of(reading).label}: {sentence_of(reading)}"), _LONGEST)
+    """The topology, its verdict and the nodes at fault, with as many of the causes as fit."""
+    start = f"{reading.topology}: {status_of(reading).label}: "
+    line = printable(start + sentence_of(reading))
+    if len(line) > _LONGEST:
+        return clipped(printable(start + sentence_of(reading, with_causes=False)), _LONGEST)
+    why = printable("; ".join(finding.text for finding in reasons(reading)))
+    longer = f"{line} Cause: {why}."
+    return longer if why and len(longer) <= _LONGEST else line
 
 
 def check_lines(readings: Sequence[TopologyReading], allow: Collection[str] = ()) -> list[TableLine]:

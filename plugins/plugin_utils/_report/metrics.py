@@ -91,8 +91,8 @@ def _samples(reading: TopologyReading) -> Iterator[_Sample]:
     if reading.was_read:
         yield sample("actual_nodes", len(reading.members))
         yield sample("islands", len(reading.islands))
-        if reading.tolerance is not None:
-            yield sample("tolerated_failures", reading.tolerance)
+        if reading.table:
+            yield sample("tolerated_failures", reading.table.tolerance)
         yield sample("unreachable_nodes", len(reading.unreachable))
         for action in ("connect", "prune"):
             if reading.plan is not None:

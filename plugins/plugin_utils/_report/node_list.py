@@ -99,7 +99,6 @@ class _Remarks:
             said.append(f"gave no answer: {clipped(reading.unreachable[name], 400)}")
         elif reading.was_read and name in reading.desired and name not in reading.members:
             said.append("not read")
-        said += _seat(name, reading)
         missing, one_sided = self._partners.get(name, ([], []))
         said += [f"lacks the link with {self._numbers(missing)}"] if missing else []
         said += [f"only one end lists the link with {self._numbers(one_sided)}"] if one_sided else []
@@ -109,19 +108,6 @@ class _Remarks:
         numbers = sorted(self._number[name] for name in names)
         shown = ", ".join(map(str, numbers[:_MOST_PARTNERS]))
         return shown if len(numbers) <= _MOST_PARTNERS else f"{shown} and {len(numbers) - _MOST_PARTNERS} more"
-
-
-def _seat(name: str, reading: TopologyReading) -> Iterator[str]:
-    """What matters where members vote."""
-    if name == reading.leader:
-        yield "leader"
-    seat = reading.seats.get(name)
-    if seat and seat.state == "unstarted":
-        yield "was added and has never run"
-    elif seat and seat.state == "dead":
-        yield "most voters have lost it too"
-    if seat and not seat.votes:
-        yield "no vote yet"
 
 
 def _planned(action: str, reason: str) -> str:

@@ -21,7 +21,7 @@ from .words import BAD, GOOD, NOTICE, STATUSES, WARN, Status, status_of
 
 _POLICY = f"default-src 'none'; style-src '{STYLE_HASH}'; img-src data:; base-uri 'none'; form-action 'none'"
 _ICON_COLOURS = {BAD: "#c62836", WARN: "#c78a1b", NOTICE: "#2f74bd", GOOD: "#23925a"}
-_NOW = re.compile(r'<time [^>]*data-now="">[^<]*</time>')
+_NOW = re.compile(r'<(time|span) [^>]*data-now="">[^<]*</\1>')
 
 
 def page(

@@ -5,24 +5,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any
+from typing import Any, NamedTuple
 
-from ...module_utils._results.causes import natural
+from ...module_utils._model.member_table import RUNS, UNSTARTED
+from ...module_utils._model.reasons import Operation
+from ...module_utils._results.causes import few, natural
+from ...module_utils._results.operations import Verb, verb_of
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
+UNDER_WAY = "under way"
+"""The ``detail`` of a change that has begun and is not finished."""
 
 
-@dataclass(frozen=True)
-class ActionRow:
+class ActionRow(NamedTuple):
     """One action in a result: planned, done or refused."""
 
     action: str
     node: str
     observer: str = ""
     reason: str = ""
+    operation: str = ""
+    detail: str = ""
+
+    @property
+    def verb(self) -> Verb:
+        return verb_of(self.action, self.operation)
 
 
 @dataclass(frozen=True)
@@ -34,6 +44,7 @@ class EventRow:
     reason: str
     time: str = ""
     run: str = ""
+    operation: str = ""
 
 
 @dataclass(frozen=True)
@@ -46,11 +57,42 @@ class StoryRow:
 
 
 @dataclass(frozen=True)
-class Seat:
-    """What a cluster that votes on its members says of one: runs, silent, dead or unstarted."""
+class Member:
+    """One of ``table.members`` in a result. An unknown value is empty or None."""
 
+    name: str
+    display_name: str
+    id: str
+    role: str
     state: str
     votes: bool
+    version: str
+    endpoint: str
+    db_size: int | None
+    raft_term: int | None
+    raft_index: int | None
+    lag: int | None
+    holds: Mapping[str, int] | None
+
+
+@dataclass(frozen=True)
+class MemberList:
+    """``table`` in a result. ``tolerance``: how many more voters may fail; below 0 the quorum is lost."""
+
+    system: str
+    leader: str
+    quorum: int
+    tolerance: int
+    members: tuple[Member, ...]
+
+    @property
+    def voters(self) -> list[Member]:
+        return [member for member in self.members if member.votes]
+
+    @property
+    def running(self) -> int:
+        """The number of running voters."""
+        return sum(member.state == RUNS for member in self.voters)
 
 
 @dataclass(frozen=True)
@@ -63,7 +105,8 @@ class TopologyReading:
     Of the memory are ``missing_since``, the members that the source does not list, ``paused``, why nothing is changed
     (None if that is unknown), ``changed``, the time of the last change, ``changes``, the last ones of all runs, and
     ``changing``, the run that changes the cluster now.
-    ``tolerance``: how many voters may still fail, None where members have no votes. Then there are no ``seats`` either.
+    ``keeps_table``: whether the cluster has a member table instead of links. ``table`` is None if it was not read.
+    ``done``: the changes that the run made, or would make in check mode.
     """
 
     topology: str
@@ -93,9 +136,26 @@ class TopologyReading:
     story: tuple[StoryRow, ...] = ()
     knows_node: bool = False
     diagram: tuple[str, ...] = ()
-    tolerance: int | None = None
-    leader: str = ""
-    seats: Mapping[str, Seat] = field(default_factory=dict)
+    keeps_table: bool = False
+    table: MemberList | None = None
+    done: tuple[ActionRow, ...] = ()
+
+    @cached_property
+    def _display_names(self) -> Mapping[str, str]:
+        return {member.name: member.display_name for member in self.table.members} if self.table else {}
+
+    def display_name(self, name: str) -> str:
+        return self._display_names.get(name, name)
+
+    def few(self, names: Iterable[str]) -> str:
+        """List the first display names, and count the others."""
+        return few(map(self.display_name, names))
+
+    @cached_property
+    def outsiders(self) -> tuple[str, ...]:
+        """The desired nodes that are not in the member table, or not in the largest island."""
+        inside = self._display_names if self.table else self.islands[0] if self.islands else ()
+        return natural(self.desired.difference(inside))
 
     @cached_property
     def unseen(self) -> tuple[str, ...]:
@@ -164,6 +224,7 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
     # A large cluster's result leaves out the views that are whole, but has each desired node that did not answer here.
     for name in desired & members - views.keys() - unreachable.keys():
         views[name] = members - {name}
+    table = _table(_mapping(given.get("table")))
     return TopologyReading(
         topology=topology,
         time=_text(given.get("time")),
@@ -179,7 +240,7 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
         views=views,
         islands=tuple(sorted((natural(_names(island)) for island in _list(given.get("islands")) if island), key=_size)),
         unreachable=unreachable,
-        refused=tuple(_lines(given.get("refused"))),
+        refused=tuple(_refusals(given)),
         plan=tuple(_lines(given["plan"])) if "plan" in given else None,
         connected=tuple(_lines(given["connected"], "connect")) if "connected" in given else None,
         pruned=tuple(_lines(given["pruned"], "prune")) if "pruned" in given else None,
@@ -190,9 +251,9 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
         changes=tuple(_events(given.get("changes"))),
         changing=_text(given.get("changing")),
         story=tuple(_story(_mapping(given.get("story")).get("lines"))),
-        tolerance=_number(_mapping(given.get("table")).get("tolerance")),
-        leader=_text(_mapping(given.get("table")).get("leader")),
-        seats=dict(_seats(_mapping(given.get("table")).get("members"))),
+        keeps_table=given.get("keeps_table") is True or table is not None,
+        table=table,
+        done=tuple(_done(given)),
         diagram=tuple(map(_text, _list(given.get("picture")))),
         knows_node=bool(_mapping(given.get("story")).get("nodes")),
     )
@@ -228,19 +289,73 @@ def _lines(value: Any, action: str = "") -> Iterator[ActionRow]:
     for line in _list(value):
         if isinstance(line, Mapping):
             kind = action or _text(line.get("action"))
-            yield ActionRow(kind, _text(line.get("node")), _text(line.get("observer")), _text(line.get("reason")))
+            yield ActionRow(kind, *(_text(line.get(key)) for key in ("node", "observer", "reason", "operation")))
+
+
+def _refusals(given: Mapping[str, Any]) -> Iterator[ActionRow]:
+    details = {
+        (_text(cause.get("action")), _text(cause.get("reason")), node): _text(cause.get("detail"))
+        for cause in map(_mapping, _list(given.get("refusal_causes")))
+        for node in _names(cause.get("nodes"))
+    }
+    for row in _lines(given.get("refused")):
+        yield row._replace(detail=details.get((row.action, row.reason, row.node), ""))
+
+
+def _done(given: Mapping[str, Any]) -> Iterator[ActionRow]:
+    """Yield the finished operations in their order, then the connects and prunes that have no such operation."""
+    changes = [*_lines(given.get("connected"), "connect"), *_lines(given.get("pruned"), "prune")]
+    changed = {(row.action, row.node) for row in changes}
+    finished: dict[ActionRow, None] = {}
+    begun = {}
+    for step in map(_mapping, _list(given.get("steps"))):
+        row = next(_lines([step], _text(step.get("verb"))))._replace(reason="")
+        if row.operation and (row.action, row.node) in changed:
+            # A learner is in the table at once, although its step stays pending until it has a vote.
+            is_added = step.get("state") == "pending" and row.operation == Operation.ADD_LEARNER
+            if is_added or step.get("state") in ("done", "planned"):
+                finished[row] = None
+            elif step.get("state") == "pending":
+                begun[row.action, row.node] = row._replace(detail=UNDER_WAY)
+    yield from finished
+    changed -= {(row.action, row.node) for row in finished}
+    yield from (begun.get((row.action, row.node), row) for row in changes if (row.action, row.node) in changed)
 
 
 def _events(value: Any) -> Iterator[EventRow]:
     for event in _list(value):
         if isinstance(event, Mapping):
-            yield EventRow(*(_text(event.get(key)) for key in ("event", "node", "reason", "time", "run")))
+            yield EventRow(*(_text(event.get(key)) for key in ("event", "node", "reason", "time", "run", "operation")))
 
 
-def _seats(value: Any) -> Iterator[tuple[str, Seat]]:
-    for member in _list(value):
-        if isinstance(member, Mapping):
-            yield _text(member.get("name")), Seat(_text(member.get("state")), member.get("voter") is True)
+def _table(given: Mapping[str, Any]) -> MemberList | None:
+    quorum, tolerance = _number(given.get("quorum")), _number(given.get("tolerance"))
+    if quorum is None or tolerance is None:
+        return None
+    members = [_member(_mapping(member)) for member in _list(given.get("members"))]
+    place = {name: number for number, name in enumerate(natural(member.display_name for member in members))}
+    members.sort(key=lambda member: place[member.display_name])
+    return MemberList(_text(given.get("system")), _text(given.get("leader")), quorum, tolerance, tuple(members))
+
+
+def _member(given: Mapping[str, Any]) -> Member:
+    name, holds = _text(given.get("name")), given.get("holds")
+    return Member(
+        name=name,
+        # A member has no name of its own before its first start.
+        display_name=name if given.get("state") == UNSTARTED else _text(given.get("display_name")) or name,
+        id=_text(given.get("id")),
+        role=_text(given.get("role")),
+        state=_text(given.get("state")),
+        votes=given.get("voter") is True,
+        version=_text(given.get("version")),
+        endpoint=_text(given.get("endpoint")),
+        db_size=_number(given.get("db_size")),
+        raft_term=_number(given.get("raft_term")),
+        raft_index=_number(given.get("raft_index")),
+        lag=_number(given.get("lag")),
+        holds=None if holds is None else {kind: _number(number) or 0 for kind, number in _mapping(holds).items()},
+    )
 
 
 def _story(value: Any) -> Iterator[StoryRow]:

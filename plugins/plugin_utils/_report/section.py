@@ -10,13 +10,18 @@ from typing import NamedTuple
 
 from markupsafe import Markup
 
+from ...module_utils._model.reasons import Reason
+from ...module_utils._results.causes import causes
+from ...module_utils._results.operations import event_word
 from . import mesh_drawing as graph
+from .findings import explanation
 from .legend import LegendItem, legend
 from .markup import clipped
 from .matrix import matrix
+from .members import MemberRow, headings_of, member_rows
 from .node_list import NodeGroup, node_groups
-from .reading import ActionRow, EventRow, TopologyReading
-from .words import Status, because, count, sentence_of, status_of
+from .reading import ActionRow, EventRow, MemberList, TopologyReading
+from .words import Status, because, count, done_verb, quorum_of, sentence_of, status_of
 
 _MOST_ROWS = 100
 _MOST_EVENTS = 50
@@ -40,6 +45,16 @@ class Mesh(NamedTuple):
     picture: Markup | None
     legend: list[LegendItem]
     groups: list[NodeGroup]
+
+
+class Members(NamedTuple):
+    """A member table. ``votes`` is True for each running voter, and then False for each other voter."""
+
+    headings: list[str]
+    rows: list[MemberRow]
+    votes: list[bool]
+    quorum: int
+    outlook: Status
 
 
 class Row(NamedTuple):
@@ -70,6 +85,7 @@ class Section(NamedTuple):
     sentence: str
     facts: list[Fact]
     mesh: Mesh | None
+    members: Members | None
     parts: list[Part]
 
 
@@ -81,9 +97,10 @@ def section(reading: TopologyReading, anchor: str, command: str) -> Section:
         anchor=anchor,
         topology=reading.topology,
         status=status_of(reading),
-        sentence=sentence_of(reading),
+        sentence=sentence_of(reading, with_causes=not reading.views),
         facts=list(_facts(reading)),
-        mesh=_mesh(reading) if reading.order else None,
+        mesh=_mesh(reading) if reading.order and not reading.keeps_table else None,
+        members=_members(reading, reading.table) if reading.table else None,
         parts=[part for part in _parts(reading, command) if part.rows or part.none],
     )
 
@@ -93,14 +110,14 @@ def _facts(reading: TopologyReading) -> Iterator[Fact]:
     known = reading.was_read
     if reading.says_who_is_desired:
         yield _number("desired", len(reading.desired))
-    if known:
+    if reading.table:
+        yield _number("members", len(reading.table.members))
+    elif known and not reading.keeps_table:
         yield _number("members", len(reading.members))
         yield _number("islands", len(reading.islands), len(reading.islands) > 1)
-    if reading.missing_links is not None:
-        yield _number("missing links", reading.missing_links, reading.missing_links > 0)
+        if reading.missing_links is not None:
+            yield _number("missing links", reading.missing_links, reading.missing_links > 0)
     if known:
-        if reading.tolerance is not None:
-            yield _number("may still fail", max(0, reading.tolerance), reading.tolerance < 1)
         yield _number("unreachable", len(reading.unreachable), bool(reading.unreachable))
         yield _number("refused", len(reading.refused), bool(reading.refused))
     if reading.paused:
@@ -126,24 +143,42 @@ def _mesh(reading: TopologyReading) -> Mesh:
     )
 
 
+def _members(reading: TopologyReading, table: MemberList) -> Members:
+    rows = member_rows(reading, table)
+    votes = [number < table.running for number in range(len(table.voters))]
+    quorum = quorum_of(reading, table)
+    outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
+    return Members(headings_of(rows), rows, votes, table.quorum, outlook)
+
+
 def _parts(reading: TopologyReading, command: str) -> Iterator[Part]:
     reasons = [reason for reason in reading.reasons if reason not in reading.failure]
     yield _part(_WHY.get(reading.status, "Why it is not whole"), (Row(clipped(one, _LONGEST)) for one in reasons))
+    if reading.keeps_table:
+        found = causes(reading.unreachable)
+        yield _part("Unreachable", (Row(node=reading.few(names), why=clipped(why, _LONGEST)) for names, why in found))
     if reading.plan is not None:
         planned = [row for row in reading.plan if row.action in ("connect", "prune")]
-        part = _part("What would be done", map(_action, planned), "Nothing." if reading.was_read else "")
+        part = _part(
+            "What would be done", (_action(row, reading) for row in planned), "Nothing." if reading.was_read else ""
+        )
         yield part._replace(command=command if planned else "")
     if reading.connected is not None or reading.pruned is not None:
-        done = [*(reading.connected or ()), *(reading.pruned or ())]
-        yield _part("What was done", map(_action, done), "Nothing had to be done." if reading.converged else "Nothing.")
-    yield _part("What was refused", map(_action, reading.refused))
+        done = (
+            _action(row, reading)._replace(word=done_verb(row), why="") if row.operation else _action(row, reading)
+            for row in reading.done
+        )
+        yield _part("What was done", done, "Nothing had to be done." if reading.converged else "Nothing.")
+    waiting = [row for row in reading.refused if row.reason == Reason.AWAITING_START]
+    yield _part("Waiting to be started", (_action(row, reading)._replace(word="") for row in waiting))
+    yield _part("What was refused", (_action(row, reading) for row in reading.refused if row not in waiting))
     if reading.paused:
         yield _part("Why nothing is changed", [Row(clipped(reading.paused, _LONGEST))])
     if reading.changing:
         yield _part("Who changes it now", [Row(clipped(reading.changing, _LONGEST))])
-    yield _part("The last changes", map(_event, reversed(reading.changes)))
+    yield _part("The last changes", (_event(event, reading) for event in reversed(reading.changes)))
     newest = reversed(reading.events[-_MOST_EVENTS:])
-    yield _part("The last events", map(_event, newest), of=len(reading.events))
+    yield _part("The last events", (_event(event, reading) for event in newest), of=len(reading.events))
 
 
 def _part(title: str, rows: Iterable[Row], none: str = "", of: int = 0) -> Part:
@@ -154,13 +189,19 @@ def _part(title: str, rows: Iterable[Row], none: str = "", of: int = 0) -> Part:
     return Part(title, rows[:_MOST_ROWS], none, max(of, len(rows)) - len(rows[:_MOST_ROWS]))
 
 
-def _action(row: ActionRow) -> Row:
-    observer = row.observer if row.observer != row.node else ""
-    return Row(word=row.action, node=row.node, observer=observer, why=because(row.reason))
+def _action(row: ActionRow, reading: TopologyReading) -> Row:
+    observer = reading.display_name(row.observer) if row.observer != row.node else ""
+    why = (
+        ""
+        if row.operation and row.reason in (Reason.MISSING, Reason.ISLAND)
+        else clipped(explanation(row, reading), _LONGEST)
+    )
+    return Row(word=row.verb.infinitive, node=reading.display_name(row.node), observer=observer, why=why)
 
 
-def _event(event: EventRow) -> Row:
+def _event(event: EventRow, reading: TopologyReading) -> Row:
     why = because(clipped(event.reason, _LONGEST))
     if event.run:
         why = f"{why}, by the run {event.run}"
-    return Row(word=event.event.replace("_", " "), node=event.node, time=event.time, why=why)
+    word = event_word(event.event, event.operation).replace("_", " ")
+    return Row(word=word, node=reading.display_name(event.node), time=event.time, why=why)

@@ -32,7 +32,8 @@ h3 { font-size: 1rem; margin: 24px 0 6px; }
 h4 { font-size: .875rem; margin: 14px 0 4px; }
 p { margin: 6px 0; }
 a { color: var(--notice); text-underline-offset: 2px; }
-a:focus-visible, summary:focus-visible, .box:focus-visible { outline: 3px solid var(--notice); outline-offset: 2px; }
+a:focus-visible, summary:focus-visible, .box:focus-visible, .scroll:focus-visible {
+  outline: 3px solid var(--notice); outline-offset: 2px; }
 ul, ol { margin: 0; padding: 0; list-style: none; }
 .soft { color: var(--soft); font-size: .875rem; }
 .name { font: .875em/1.5 ui-monospace, "SF Mono", Menlo, Consolas, "DejaVu Sans Mono", monospace; }
@@ -95,6 +96,20 @@ figure { margin: 0; min-width: 0; }
   border: 1.5px solid var(--c); font-size: .75rem; font-weight: 600; line-height: 21px; text-align: center; }
 .chip.stray { border-radius: 3px; } .chip.dark { background: none; color: var(--text); border-style: dashed; }
 .remark { display: block; color: var(--soft); font-size: .875rem; line-height: 1.4; }
+.quorum { display: flex; flex-wrap: wrap; gap: 4px 18px; align-items: flex-start; margin: 18px 0 6px; }
+.gauge { display: flex; gap: 4px; flex: 0 1 300px; height: 26px; margin-bottom: 24px; }
+.vote { flex: 1; border: 2px dashed var(--link); border-radius: 5px; }
+.vote.cast { border: 2px solid var(--own); background: var(--own); }
+.needed { position: relative; margin: -4px 1px -22px; border-left: 2px solid var(--text); }
+.needed span { position: absolute; right: 7px; bottom: -2px; font-size: .8125rem; white-space: nowrap; }
+.scroll { overflow-x: auto; }
+.members { width: 100%; border-collapse: collapse; font-size: .875rem; font-variant-numeric: tabular-nums;
+  overflow-wrap: normal; }
+.members th, .members td { padding: 7px 14px 7px 0; text-align: left; border-bottom: 1px solid var(--line); }
+.members thead th { color: var(--soft); font-size: .8125rem; font-weight: 400; }
+.members tbody th .name { font-size: 1em; font-weight: 600; }
+.state { padding: 2px 9px; border-radius: 99px; background: var(--own-ground); color: var(--own); font-weight: 600;
+  white-space: nowrap; }
 .command { margin: 6px 0; padding: 9px 12px; border-radius: 8px; background: var(--quiet); white-space: pre-wrap;
   font: .8125rem/1.5 ui-monospace, "SF Mono", Menlo, Consolas, "DejaVu Sans Mono", monospace; }
 .told li { padding: 3px 0 3px 14px; border-left: 3px solid var(--line); margin: 4px 0; }
@@ -104,6 +119,13 @@ figure { margin: 0; min-width: 0; }
 details { margin: 6px 0; } summary { cursor: pointer; padding: 3px 0; }
 .hidden { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); white-space: nowrap; }
 @media (max-width: 600px) {
+  .members, .members tbody { display: block; overflow-wrap: anywhere; }
+  .members thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
+  .members tbody tr { display: flex; flex-wrap: wrap; gap: 3px 14px; padding: 9px 0;
+    border-top: 1px solid var(--line); }
+  .members tbody th, .members td { padding: 0; border: 0; } .members tbody th { width: 100%; }
+  .members td:empty { position: absolute; }
+  .members td:not(:empty)::before { content: attr(data-heading) " "; color: var(--soft); }
   .index li { grid-template-columns: minmax(0, 1fr) auto; padding: 9px 14px; }
   .index .soft { grid-row: 2; grid-column: 1 / -1; }
   .topology { padding: 14px 14px 16px; } .facts { gap: 8px 22px; } .headline, .top { gap: 6px 10px; } }

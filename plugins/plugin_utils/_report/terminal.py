@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from difflib import unified_diff
 from typing import Any
 
@@ -16,11 +16,12 @@ from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
 
 from ...module_utils._results.events import utc_now
-from .check import check_lines, document
+from .check import check_lines, document, line_of
 from .files import ReportFile
+from .findings import left_out
 from .node_explanation import stories
 from .reading import TopologyReading
-from .table import TableLine, diagrams, table
+from .table import TableLine, details, diagrams, table
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import path_of, write_files
 
@@ -35,13 +36,19 @@ def show_table(
 ) -> dict[str, Any]:
     """Print the table, or the explanation of one node. Return the result of writing the page and the metrics."""
     node, width = options["node"], _terminal_width()
-    lines = stories(node, readings, width) if node else table(readings, check_mode, width)
+    if node:
+        lines = stories(node, readings, width)
+        _warn_of_the_rest(readings, lambda one: " ".join(line.text for line in stories(node, [one])))
+    else:
+        lines = table(readings, check_mode, width, is_limited=bool(variables.get("ansible_limit")))
+        _warn_of_the_rest(readings, lambda one: " ".join(details(one)))
     _print([*diagrams(readings), *lines] if Display().verbosity else lines)
     return write_files(readings, options, variables, check_mode)
 
 
 def show_check(readings: Sequence[TopologyReading], allow: Sequence[str], output: str | None) -> None:
     """Print one line for each topology, and write the same facts as JSON to ``output``."""
+    _warn_of_the_rest(readings, line_of)
     _print(check_lines(readings, allow))
     if output:
         path = path_of(output)
@@ -64,6 +71,16 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
             lines += [TableLine(line, {"-": BAD, "+": GOOD}.get(line[0], NOTICE)) for line in diff]
     if lines:
         _print(lines)
+
+
+def _warn_of_the_rest(readings: Sequence[TopologyReading], shown: Callable[[TopologyReading], str]) -> None:
+    """Warn of each finding that the text ``shown`` for its topology lacks. The runs did not warn of their findings.
+
+    ``Display.warning`` would attach them to the task's result, which a callback may hide.
+    """
+    for reading in readings:
+        for warning in left_out(reading, shown(reading)):
+            Display().display(f"[WARNING]: {warning}", color=C.config.get_config_value("COLOR_WARN"), stderr=True)
 
 
 def _print(lines: Sequence[TableLine]) -> None:

@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sized
+from collections.abc import Iterable, Iterator, Sized
 from typing import NamedTuple
 
-from ...module_utils._model.reasons import STATE_UNKNOWN, Reason, Verdict
+from ...module_utils._model.member_table import RUNS, UNSTARTED
+from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
 from ...module_utils._results.causes import causes
-from .reading import TopologyReading
+from .reading import UNDER_WAY, ActionRow, MemberList, TopologyReading
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
 _MOST_CAUSES = 3
@@ -50,45 +51,96 @@ def status_of(reading: TopologyReading) -> Status:
     return status
 
 
-def sentence_of(reading: TopologyReading) -> str:
-    """The most important facts behind the status, as a sentence."""
+def sentence_of(reading: TopologyReading, with_causes: bool = True) -> str:
+    """Describe the cluster and name the nodes at fault.
+
+    :param with_causes: whether to add why nodes are unreachable.
+    """
     status = status_of(reading)
     if status == HOST_UNREACHABLE:
         return f"Ansible could not reach the host that works on this topology, so nothing is known: {reading.failure}"
     if not reading.was_read and (reading.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)):
         return f"Nothing is known of the cluster: {reading.failure or '; '.join(reading.reasons)}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
-        return f"{count(reading.desired, 'desired node')}, and none of them gave an answer{_causes(reading)}."
+        return f"No node answers ({len(reading.desired)} desired). {_unreachable(reading, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
         known = f"{count(reading.members, 'member')} known" if reading.members else "there was no node to ask"
         return f"The source lists no node; {known}."
-    parts = [_shape(reading)]
-    if reading.missing_links:
-        parts.append(count(reading.missing_links, "missing link"))
-    if reading.unreachable:
-        parts.append(f"{len(reading.unreachable)} unreachable")
-    if reading.undesired:
-        parts.append(f"{len(reading.undesired)} not desired")
-    text = f"{', '.join(parts)}."
+    shape = quorum_of(reading, reading.table).label if reading.table else _shape(reading)
+    faults = (f"{label}: {reading.few(names)}." for label, names in _faults(reading) if names)
+    text = " ".join(filter(None, (f"{shape}.", *faults, _unreachable(reading, with_causes))))
     return f"{text} The run failed: {reading.failure}" if reading.failure and not reading.failed_on else text
 
 
-def _causes(reading: TopologyReading) -> str:
-    """Why nodes gave no answer; how many have the same cause is said where there are several."""
-    found = sorted(causes(reading.unreachable), key=lambda cause: -len(cause[0]))
-    told = [f"{cause} ({count(names, 'node')})" if len(found) > 1 else cause for names, cause in found[:_MOST_CAUSES]]
-    more = f"; and {count(len(found) - len(told), 'other cause')}" if len(found) > len(told) else ""
-    return f": {'; '.join(told)}{more}" if told else ""
+def quorum_of(reading: TopologyReading, table: MemberList) -> Status:
+    """Describe the quorum of a member table. No tolerance for a further failure is a warning."""
+    has_leader = all(member.role != Role.MEMBER for member in table.members)
+    running = f"{table.running} of {count(table.voters, 'voter' if has_leader else 'member')} running"
+    if table.tolerance < 0:
+        level, outlook = BAD, "the quorum is lost"
+    elif has_leader and not table.leader:
+        level, outlook = BAD, "there is no leader"
+    elif table.tolerance == 0:
+        level, outlook = WARN, "no further failure is tolerated"
+    else:
+        level, outlook = GOOD, f"{count(table.tolerance, 'failure')} tolerated"
+    leader = f", leader {reading.display_name(table.leader)}" if table.leader else ""
+    return Status(0, level, f"{running}{leader}, quorum {table.quorum}: {outlook}")
+
+
+def _faults(reading: TopologyReading) -> Iterator[tuple[str, Iterable[str]]]:
+    """Yield each kind of fault with its nodes, apart from unreachable ones."""
+    outsiders = set(reading.outsiders) - reading.unreachable.keys()
+    if reading.table:
+        members = reading.table.members
+        stopped = {one.name for one in members if one.state not in (RUNS, UNSTARTED)} - reading.unreachable.keys()
+        yield "Not a member", reading.outsiders
+        yield "Not started", {one.name for one in members if one.state == UNSTARTED}
+        yield "Not yet promoted", {one.name for one in members if one.state == RUNS and not one.votes}
+        yield "Cut off", stopped & reading.views.keys()
+        yield "Not running", stopped - reading.views.keys()
+        yield (
+            "Lacks replicas",
+            {row.node for row in (*(reading.plan or ()), *reading.refused) if row.operation == Operation.ADD_REPLICA},
+        )
+    elif not reading.keeps_table:
+        answering = set(reading.islands[0] if reading.islands else ()) - reading.unreachable.keys()
+        yield "Outside the largest island", outsiders
+        yield "Missing links between", {name for link in reading.missing(answering) for name in link}
+    yield "Not desired", reading.undesired
+
+
+def _unreachable(reading: TopologyReading, with_causes: bool) -> str:
+    """Name the unreachable nodes by cause."""
+    problems = reading.unreachable
+    if not problems:
+        return ""
+    found = sorted(causes(problems), key=lambda cause: -len(cause[0]))
+    if not with_causes or len(found) > _MOST_CAUSES:
+        return f"Unreachable: {reading.few(problems)}."
+    groups = ((reading.few(names), cause) for names, cause in found)
+    texts = (cause if cause.startswith(f"{names} ") else f"{names} ({cause})" for names, cause in groups)
+    return f"Unreachable: {'; '.join(texts)}."
 
 
 def _shape(reading: TopologyReading) -> str:
+    if reading.keeps_table:
+        return "The member list is unknown"
     members = count(reading.members, "member")
+    missing = f", {count(reading.missing_links, 'missing link')}" if reading.missing_links else ""
     if len(reading.islands) > 1:
         sizes = ", ".join(str(len(island)) for island in reading.islands[:8])
         more = ", …" if len(reading.islands) > 8 else ""
-        return f"{members} in {len(reading.islands)} islands ({sizes}{more})"
-    linked = ", each linked with all others" if reading.converged and not reading.missing_links else ""
-    return f"{members} in one island{linked}" if reading.members else "no member"
+        return f"{members} in {len(reading.islands)} islands ({sizes}{more}){missing}"
+    linked = ", each linked with all others" if reading.converged and not reading.unreachable else ""
+    return f"{members} in one island{missing or linked}" if reading.members else "no member"
+
+
+def done_verb(row: ActionRow, would: bool = False) -> str:
+    """Return the verb for a change that was made, or would be made."""
+    if would:
+        return f"would {row.verb.infinitive}"
+    return f"began to {row.verb.infinitive}" if row.detail == UNDER_WAY else row.verb.past
 
 
 def count(things: Sized | int, singular: str) -> str:
@@ -105,7 +157,7 @@ REASONS: dict[str, str] = {
     Reason.DATA: "it has data of its own, which joining would delete",
     Reason.DRAIN: "it runs, and policy.drain does not let it hand over",
     Reason.EMPTY: "the source lists no node, which may be an error of the source",
-    Reason.ISLAND: "its island is joined to the largest one",
+    Reason.ISLAND: "it is joined to the largest part of the cluster",
     Reason.LAST_COPY: "nobody else has some of its data, which would be lost",
     Reason.MAX_PRUNE: "too many nodes would go at once, so none goes",
     Reason.MIN_NODES: "too few members would be left, so none goes",

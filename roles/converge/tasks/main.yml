@@ -26,10 +26,11 @@
         __converge_islands: "{{ converge_result.islands | length }}"
         __converge_largest: "{{ converge_result.desired | intersect(converge_result.islands | first | default([])) | length }}"
         # Links alone may be no cluster, see the reasons
-        __converge_joined: one {{ 'mesh' if converge_result.reasons else 'cluster' }}
+        __converge_joined: one {{ 'mesh' if converge_result.reasons and not converge_result.keeps_table else 'cluster' }}
+        __converge_parts: "{{ ' clusters' if converge_result.keeps_table else ' islands' }}"
         __converge_summary: >-
           {{ __converge_largest }} of {{ converge_result.desired | length }} nodes in
-          {{ {'0': 'no cluster', '1': __converge_joined}[__converge_islands | string] | default('the largest of ' ~ __converge_islands ~ ' islands') -}}
+          {{ {'0': 'no cluster', '1': __converge_joined}[__converge_islands | string] | default('the largest of ' ~ __converge_islands ~ __converge_parts) -}}
           {{ ', ' ~ converge_result.unreachable_nodes | length ~ ' unreachable' if converge_result.unreachable_nodes else '' }}
         __converge_done: >-
           {{ 'would connect ' if ansible_check_mode else 'connected ' }}{{ converge_result.connected | map(attribute='node') | unique | length }},

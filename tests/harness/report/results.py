@@ -53,5 +53,36 @@ def result(
     }
 
 
+def member(number: int, state: str = "runs", **more: Any) -> dict[str, Any]:
+    """One of ``table.members``. The first is the leader."""
+    name, role = f"kv{number}", more.get("role", "leader" if number == 1 else "voter")
+    known = {"version": "3.5.1", "db_size": 2_500_000, "raft_term": 2, "raft_index": 70, "lag": 0}
+    return {
+        "name": name,
+        "display_name": name,
+        "id": f"a{number}",
+        "state": state,
+        "role": role,
+        "voter": role != "learner",
+        **(known if state == "runs" else {}),
+        **more,
+    }
+
+
+def table_result(members: Sequence[Mapping[str, Any]], **more: Any) -> dict[str, Any]:
+    """The result for a cluster that keeps a member table."""
+    voters = [one for one in members if one["voter"]]
+    quorum = len(voters) // 2 + 1
+    table = {
+        "system": "etcd",
+        "leader": next((one["name"] for one in members if one["role"] == "leader"), None),
+        "quorum": quorum,
+        "tolerance": sum(one["state"] == "runs" for one in voters) - quorum,
+        "members": list(members),
+    }
+    unreachable = {one["name"]: "connection refused" for one in members if one["state"] != "runs"}
+    return result([[one["name"] for one in members]], unreachable=unreachable, table=table, **more)
+
+
 def names(count: int, basename: str = "app") -> list[str]:
     return [f"{basename}@10.0.0.{number}" for number in range(1, count + 1)]

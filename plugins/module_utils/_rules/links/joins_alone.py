@@ -133,7 +133,7 @@ class _Joins:
     def _obstacle(self, main: Part, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
         """Why no node may join that island now, as a reason and its detail."""
         if not hub:
-            return Reason.NO_ANSWER, f"no member of the island of {main[0]} is ready and accepts a call"
+            return Reason.NO_ANSWER, f"no member of the cluster of {main[0]} is ready and accepts a call"
         if not self._settled:
             unseen = [n.name for n in self._discovery.nodes if n.state != TERMINATING and n.name not in self._views]
             return (Reason.UNSEEN, f"{min(unseen)} does not answer, and may be the cluster to join") if unseen else None
@@ -152,13 +152,15 @@ class _Joins:
         if not view.peers:
             return refused(node, Reason.DATA, f"it has data that joining would delete: {_first_of(view.holds)}")
         return refused(
-            node, Reason.SPLIT, f"it is in another cluster, with {_first_of(view.peers)}: islands are not merged"
+            node, Reason.SPLIT, f"it is in another cluster, with {_first_of(view.peers)}: clusters are not merged"
         )
 
     def _without_main(self, node: str) -> Action:
         largest = [part for part in self._settled if len(part) == len(self._settled[0])]
         tied = " and that of ".join(part[0] for part in largest)
-        return refused(node, Reason.SPLIT, f"the island of {tied} are of one size, so none of them is the one to join")
+        return refused(
+            node, Reason.SPLIT, f"the clusters of {tied} are of one size, so none of them is the one to join"
+        )
 
     def _absent(self, main: Optional[Part]) -> Iterator[Action]:
         """Refuse nodes that take no call, since they cannot be made to join. A node that the members still list comes

@@ -15,6 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check imp
     document,
     line_of,
 )
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import left_out
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 
 from tests.harness.report.results import TIME, names, result
@@ -56,6 +57,37 @@ def test_a_line_is_one_line() -> None:
     assert len(line_of(hostile)) < 600
 
 
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [
+        ({"unreachable": {NAMES[2]: "timed out"}}, f"3 members in one island. Unreachable: {NAMES[2]} (timed out)."),
+        ({"missing": [NAMES[1:]]}, f"1 missing link. Missing links between: {NAMES[1]}, {NAMES[2]}."),
+        ({"desired": NAMES[:2], "converged": False}, f"Not desired: {NAMES[2]}."),
+        ({"status": "partial", "reasons": ["no address"]}, "Cause: the discovery is partial: no address."),
+    ],
+)
+def test_line_names_the_nodes_at_fault(given, expected) -> None:
+    found = of("not_whole", **given)
+    assert line_of(found).endswith(expected)
+    assert not list(left_out(found, line_of(found)))
+
+
+def test_findings_that_the_line_lacks_become_warnings() -> None:
+    cause = "timed out " * 60
+    refusal = {"action": "prune", "reason": "prune_off"}
+    found = of(
+        "not_whole",
+        unreachable={NAMES[2]: cause},
+        refused=[{**refusal, "node": "old"}],
+        refusal_causes=[{**refusal, "nodes": ["old"], "detail": "it is off"}],
+    )
+    assert line_of(found).endswith(f"Unreachable: {NAMES[2]}.")
+    assert list(left_out(found, line_of(found))) == [
+        "topology 'chat': refused to prune old: prune_off: it is off",
+        f"topology 'chat': no answer from {NAMES[2]}: {cause}",
+    ]
+
+
 def test_lines_are_in_natural_order() -> None:
     readings = [reading(name, result([NAMES])) for name in ("web10", "web9")]
     assert [line.text.split(":")[0] for line in check_lines(readings)] == ["web9", "web10"]
@@ -71,7 +103,7 @@ def test_the_document_has_the_worst_code_and_what_each_line_is_made_of() -> None
     assert told["topologies"]["chat"] == {
         "code": 2,
         "verdict": "split",
-        "text": "3 members in 2 islands (2, 1), 2 missing links.",
+        "text": "3 members in 2 islands (2, 1), 2 missing links. Outside the largest island: app@10.0.0.3.",
         "failure": None,
         "desired": 3,
         "joined": 2,

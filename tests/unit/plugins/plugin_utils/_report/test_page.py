@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words imp
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.harness.report.results import TIME, names, result
+from tests.harness.report.results import TIME, member, names, result, table_result
 
 HOSTILE = [
     "<script>alert(1)</script>",
@@ -186,24 +186,13 @@ def test_where_no_node_answers_each_cause_is_told_once() -> None:
         return sentence_of(reading("app", given))
 
     refused = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in names(4)}
-    nobody = "4 desired nodes, and none of them gave an answer"
-    assert sentence(refused) == f"{nobody}: no epmd on …:4369: Connection refused."
-    some = sentence({**refused, names(4)[0]: "cookie rejected"})
-    assert some == f"{nobody}: no epmd on …:4369: Connection refused (3 nodes); cookie rejected (1 node)."
-    assert sentence({name: f"time-out {name}{letter}" for name, letter in zip(names(4), "abcd")}).endswith(
-        "; and 1 other cause."
-    )
-
-
-@pytest.mark.parametrize(
-    ("given", "said"),
-    [
-        (result([names(2), names(1, "b")]), "The mesh of 3 nodes. island 1: 2 nodes; island 2: 1 node."),
-        (result([], desired=names(3)), "The mesh of 3 nodes. 3 nodes in no island."),
-    ],
-)
-def test_a_picture_is_described_in_whole_sentences(given, said) -> None:
-    assert f'aria-label="{said}"' in page([reading("app", given)], "x", TIME)
+    nobody, no_epmd = "No node answers (4 desired). Unreachable:", "(no epmd on …:4369: Connection refused)"
+    first, *others = names(4)
+    assert sentence(refused) == f"{nobody} {', '.join(names(4))} {no_epmd}."
+    some = sentence({**refused, first: "cookie rejected"})
+    assert some == f"{nobody} {', '.join(others)} {no_epmd}; {first} (cookie rejected)."
+    all_differ = {name: f"time-out {name}{letter}" for name, letter in zip(names(4), "abcd")}
+    assert sentence(all_differ) == f"{nobody} {', '.join(names(4))}."
 
 
 def test_a_long_list_is_folded_and_who_has_a_remark_is_still_listed() -> None:
@@ -363,14 +352,38 @@ def test_islands_are_told_from_each_other_and_from_the_marks_in_them(colours) ->
         assert distance >= 0.08, f"{one} and {other}: {distance:.3f}"
 
 
-def test_who_votes_in_a_cluster_that_keeps_a_table() -> None:
-    seats = [
-        {"name": name, "state": state, "voter": name != "kv3"}
-        for name, state in (("kv1", "runs"), ("kv2", "dead"), ("kv3", "unstarted"))
-    ]
-    table = {"leader": "kv1", "quorum": 2, "tolerance": -1, "members": seats}
-    seen = Seen(page([reading("kv", {**result([["kv1", "kv2", "kv3"]]), "table": table})], "kv", TIME))
+@pytest.mark.parametrize(
+    ("states", "level", "outlook"),
+    [
+        (("runs", "runs", "runs"), "good", "1 failure tolerated"),
+        (("runs", "runs", "dead"), "warn", "no further failure is tolerated"),
+        (("runs", "silent", "silent"), "bad", "the quorum is lost"),
+    ],
+)
+def test_member_table_has_members_and_a_gauge_instead_of_a_mesh(states, level, outlook) -> None:
+    members = [member(number, state) for number, state in enumerate(states, start=1)]
+    html = page([reading("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME)
+    seen = Seen(html)
     words = " ".join(" ".join(seen.words).split())
-    for remark in ("leader", "most voters have lost it too", "was added and has never run no vote yet"):
-        assert remark in words, words
-    assert "may still fail 0" in words, words
+    assert f'class="quorum {level}"' in html
+    assert (html.count('class="vote cast"'), html.count('class="vote')) == (states.count("runs"), 3)
+    for expected in (outlook, "kv1 a1 leader running 3.5.1", "kv4 a4 learner not started"):
+        assert expected in words
+    assert "svg" not in seen.tags
+    assert not re.search("island|link", words)
+
+
+@pytest.mark.parametrize("bad", HOSTILE, ids=ascii)
+def test_member_details_are_text(bad) -> None:
+    def seen(text):
+        given = dict.fromkeys(("name", "display_name", "role", "version", "endpoint"), text)
+        return shown(reading("kv", table_result([member(1, **given, id=f"{text}1", holds={text: 1})])))
+
+    assert (seen(bad).tags, seen(bad).attributes) == (seen("harmless").tags, seen("harmless").attributes)
+
+
+def test_writes_to_a_cluster_do_not_change_its_page() -> None:
+    def text(**details):
+        return timeless(page([reading("kv", table_result([member(1, **details)]))], "kv", TIME))
+
+    assert text(raft_index=5, lag=0, db_size=1) == text(raft_index=9, lag=2, db_size=2) != text(version="3.6.0")

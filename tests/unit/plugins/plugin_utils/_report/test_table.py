@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import left_out
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table
 from hypothesis import given
@@ -113,7 +114,13 @@ def test_reasons_are_bounded() -> None:
         [NAMES], verdict="not_whole", status="partial", reasons=[f"pod {n} has no address" for n in range(9)]
     )
     below = lines(reading("chat", partial))[2:]
-    assert below == [*(f"  chat: pod {n} has no address" for n in range(3)), "  chat: and 6 reasons more"]
+    assert below == [
+        "  chat: the discovery is partial: pod 0 has no address",
+        *(f"  chat: pod {n} has no address" for n in (1, 2)),
+        "  chat: and 6 reasons more",
+    ]
+    (warning,) = left_out(reading("chat", partial), " ".join(below))
+    assert warning == f"topology 'chat': {'; '.join(partial['reasons'][3:])}"
 
 
 def test_a_name_stays_whole_where_lines_are_wrapped() -> None:

@@ -1,0 +1,56 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The warnings whose facts are also in the result. The playbooks leave them to their report, which prints each once."""
+
+from __future__ import annotations
+
+from typing import Any, Iterable, Iterator, Mapping, Optional
+
+from .._model.plan import Plan
+from .._model.reasons import Reason
+from .._model.results import RefusalCause
+from .causes import causes, few
+
+REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
+"""The environment variable by which a playbook announces its report to a module in another process."""
+PARTIAL_DISCOVERY = "the discovery is partial: "
+IS_UNDER_WAY = " is under way: "
+
+
+def refusal_causes(plan: Plan) -> list[RefusalCause]:
+    """Group the refusals of a plan by their explanation."""
+    groups: dict[tuple[Optional[str], str], dict[str, str]] = {}
+    for action in plan.refusals:
+        groups.setdefault((action.refused, action.reason.value), {})[action.node] = action.detail
+    return [
+        {"action": refused, "reason": reason, "nodes": list(names), "detail": detail}
+        for (refused, reason), details in groups.items()
+        for names, detail in causes(details)
+    ]
+
+
+def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, str]) -> Iterator[str]:
+    """Yield one warning for each cause, with all nodes that share it."""
+    for one in refusals:
+        yield f"{one['action']} of {few(one['nodes'])} refused ({one['reason']}): {one['detail']}"
+    for names, reason in causes(unreachable):
+        yield f"{few(names)} gave no answer: {reason}"
+
+
+def without_findings(warnings: Iterable[str], result: Mapping[str, Any]) -> list[str]:
+    """Return the warnings whose facts the result lacks. Each warning starts with ``topology 'name': ``."""
+    refusals = result.get("refusal_causes", ())
+    starts = [one["detail"] for one in refusals if one["reason"] == Reason.AWAITING_START and one["detail"]]
+    known = {
+        *result.get("reasons", ()),
+        *node_warnings(refusals, result.get("unreachable_nodes", {})),
+    }
+
+    def is_in_result(text: str) -> bool:
+        if text.startswith(PARTIAL_DISCOVERY):
+            return result.get("status") == "partial"
+        # A step that waits for a member to start has the same instructions as the refusal that follows it.
+        return text in known or any(f"{IS_UNDER_WAY}{todo}" in text for todo in starts)
+
+    return [warning for warning in warnings if not is_in_result(warning.partition(": ")[2])]

@@ -1,0 +1,41 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The words for what a step does to a node."""
+
+from __future__ import annotations
+
+from typing import NamedTuple, Optional
+
+from .._model.plan import CONNECT, PRUNE
+from .._model.reasons import Operation
+
+
+class Verb(NamedTuple):
+    """Two forms of a verb. The name of a node follows either."""
+
+    infinitive: str
+    past: str
+
+
+_VERBS: dict[str, Verb] = {
+    CONNECT: Verb("connect", "connected"),
+    PRUNE: Verb("prune", "pruned"),
+    Operation.ADD_LEARNER: Verb("add learner", "added learner"),
+    Operation.PROMOTE: Verb("promote", "promoted"),
+    Operation.JOIN: Verb("join", "joined"),
+    Operation.ADD_REPLICA: Verb("add replicas on", "added replicas on"),
+    Operation.REMOVE: Verb("remove", "removed"),
+    Operation.FORGET: Verb("forget", "forgot"),
+}
+
+
+def event_word(event: str, operation: Optional[str]) -> str:
+    """Return the name of an event, or the operation that it reports as done."""
+    return verb_of(event, operation).past if operation and event in ("added", "joined", "left") else event
+
+
+def verb_of(action: str, operation: Optional[str] = None) -> Verb:
+    """Return the verb of the operation, or of the action if there is no operation."""
+    word = operation or action
+    return _VERBS.get(word) or Verb(word.replace("_", " "), f"ran {word} on")

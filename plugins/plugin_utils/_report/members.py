@@ -1,0 +1,95 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The member list and the quorum of a cluster that keeps a member table, for the terminal and the page."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
+from ...module_utils._model.reasons import Role
+from ...module_utils._results.diagram import STATE_WORDS
+from .markup import readable
+from .reading import Member, MemberList, TopologyReading
+from .words import BAD, GOOD, NOTICE, WARN, count
+
+NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
+_HEADINGS = (NAME, ID, ROLE, STATE, "Version", ENDPOINT, "DB size", TERM, INDEX, "Lag", "Holds", NOTE)
+
+
+class MemberRow(NamedTuple):
+    """``cells`` maps a heading to a text. A value that is unknown has no cell."""
+
+    cells: dict[str, str]
+    level: str
+
+
+def member_rows(reading: TopologyReading, table: MemberList) -> list[MemberRow]:
+    """Return a row for each member, and then for each desired node that is not a member."""
+    rows = [_row(member, reading) for member in table.members]
+    for name in reading.outsiders:
+        note = "unreachable" if name in reading.unreachable else ""
+        rows.append(MemberRow(_known({NAME: name, STATE: "not a member", NOTE: note}), WARN))
+    return rows
+
+
+def headings_of(rows: list[MemberRow]) -> list[str]:
+    """Return the headings of the columns that have a value."""
+    return [heading for heading in _HEADINGS if any(heading in row.cells for row in rows)]
+
+
+def _state(member: Member, reading: TopologyReading) -> tuple[str, str]:
+    """Return the member's state in words, and its level."""
+    is_cut_off = member.state == SILENT and member.name in reading.views
+    state = "cut off" if is_cut_off else STATE_WORDS.get(member.state, member.state)
+    if member.state == RUNS and member.votes:
+        return state, GOOD
+    return state, NOTICE if member.state in (RUNS, UNSTARTED) else BAD
+
+
+def _row(member: Member, reading: TopologyReading) -> MemberRow:
+    state, level = _state(member, reading)
+    values = (
+        member.display_name,
+        member.id if member.id != member.name else "",
+        member.role if member.role != Role.MEMBER else "",
+        state,
+        member.version,
+        member.endpoint,
+        _size(member.db_size),
+        member.raft_term,
+        member.raft_index,
+        member.lag,
+        _holdings(member),
+        ", ".join(_notes(member, reading)),
+    )
+    return MemberRow(_known(dict(zip(_HEADINGS, values))), level)
+
+
+def _known(cells: dict[str, object]) -> dict[str, str]:
+    return {heading: str(value) for heading, value in cells.items() if value not in (None, "")}
+
+
+def _notes(member: Member, reading: TopologyReading) -> Iterator[str]:
+    if member.name in reading.undesired:
+        since = reading.missing_since.get(member.name)
+        yield f"not desired since {readable(since)}" if since else "not desired"
+    elif member.name != member.display_name and member.name in reading.desired and member.name not in member.endpoint:
+        yield f"listed as {member.name}"
+
+
+def _holdings(member: Member) -> str:
+    if member.holds is None:
+        return ""
+    held = (count(number, kind.replace("_", " ").removesuffix("s")) for kind, number in member.holds.items() if number)
+    return ", ".join(held) or "nothing"
+
+
+def _size(size: int | None) -> str:
+    """Format bytes in decimal units, as etcdctl does."""
+    if size is None:
+        return ""
+    unit, factor = next((pair for pair in (("GB", 10**9), ("MB", 10**6), ("kB", 10**3)) if size >= pair[1]), ("B", 1))
+    return f"{size / factor:.{1 if factor > 1 and size < 10 * factor else 0}f} {unit}"

@@ -1,0 +1,108 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Clusters that keep a member table, on the terminal and in the line of a check."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import line_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import details, table
+
+from tests.harness.report.results import member, table_result
+
+HEALTHY = [member(1), member(2), member(3)]
+DEGRADED = [member(1), member(2, lag=7), member(3, "dead")]
+
+
+def lines(*readings, **options):
+    return [line.text for line in table(readings, **options)]
+
+
+def converged(members, steps, **more):
+    """The reading of a converging run whose steps, as (operation, state), changed kv4."""
+    given = table_result(
+        members,
+        connected=[{"node": "kv4", "observer": "kv1"}],
+        steps=[
+            {"verb": "connect", "node": "kv4", "observer": "kv1", "operation": operation, "state": state}
+            for operation, state in steps
+        ],
+        **more,
+    )
+    del given["plan"]
+    return reading("kv", given)
+
+
+def test_status_lists_the_members_and_then_the_quorum() -> None:
+    assert lines(reading("kv", table_result(DEGRADED))) == [
+        "kv: etcd members",
+        "  NAME  ID  ROLE    STATE    VERSION  DB SIZE  TERM  INDEX  LAG",
+        "  kv1   a1  leader  running  3.5.1    2.5 MB   2     70     0",
+        "  kv2   a2  voter   running  3.5.1    2.5 MB   2     70     7",
+        "  kv3   a3  voter   down     -        -        -     -      -",
+        "  2 of 3 voters running, leader kv1, quorum 2: no further failure is tolerated",
+        "",
+        "TOPOLOGY  VERDICT    NODES  UNREACHABLE  REFUSED  DONE",
+        "kv        not whole    2/3            1        0  -",
+        "  kv: no answer from kv3: connection refused",
+    ]
+
+
+def test_narrow_terminal_loses_the_least_important_columns() -> None:
+    headings = lines(reading("kv", table_result(HEALTHY)), width=52)[1]
+    assert headings.split() == ["NAME", "ID", "ROLE", "STATE", "VERSION", "DB", "SIZE", "LAG"]
+
+
+def test_holdings_are_counted() -> None:
+    shown = lines(
+        reading("mq", table_result([member(1, holds={"quorum_queues": 2, "streams": 1, "classic_queues": 0})]))
+    )
+    assert shown[2].endswith("2 quorum queues, 1 stream")
+
+
+def test_large_fleet_lists_only_clusters_that_are_not_whole_unless_limited() -> None:
+    fleet = [reading(f"kv{number}", table_result(HEALTHY if number else DEGRADED)) for number in range(11)]
+    assert [line for line in lines(*fleet) if line.endswith("members")] == ["kv0: etcd members"]
+    assert sum(line.endswith("members") for line in lines(*fleet, is_limited=True)) == 11
+
+
+def test_check_line_has_the_quorum_and_the_display_name() -> None:
+    found = reading("kv", table_result([*HEALTHY[:2], member(3, "dead", name="10.0.0.3")]))
+    assert line_of(found) == (
+        "kv: not whole: 2 of 3 voters running, leader kv1, quorum 2: no further failure is tolerated. "
+        "Unreachable: kv3 (connection refused)."
+    )
+    assert "  kv: no answer from kv3: connection refused" in lines(found)
+
+
+@pytest.mark.parametrize(
+    ("steps", "expected"),
+    [
+        ([("add_learner", "pending"), ("promote", "pending")], ["kv: added learner kv4"]),
+        ([("add_learner", "pending"), ("promote", "done")], ["kv: added learner kv4", "kv: promoted kv4"]),
+        ([("join", "failed"), ("join", "done")], ["kv: joined kv4 to kv1"]),
+        ([("add_replica", "pending")], ["kv: began to add replicas on kv4"]),
+    ],
+)
+def test_changes_are_named_by_their_operation(steps, expected) -> None:
+    assert details(converged([*HEALTHY, member(4)], steps)) == expected
+
+
+@pytest.mark.parametrize(
+    ("reason", "expected"),
+    [("awaiting_start", "kv: waiting for kv4 to start: "), ("paused", "kv: further changes to kv4 are held back: ")],
+)
+def test_a_change_is_never_both_done_and_refused(reason, expected) -> None:
+    refused = [{"node": "kv4", "action": "connect", "operation": "add_learner", "reason": reason}]
+    done, rest = details(converged(HEALTHY, [("add_learner", "pending")], refused=refused))
+    assert done == "kv: added learner kv4"
+    assert rest.startswith(expected)
+
+
+@pytest.mark.parametrize("operation", Operation)
+def test_each_operation_has_its_own_verb(operation) -> None:
+    assert not verb_of("connect", operation.value).past.startswith("ran ")
