@@ -11,21 +11,32 @@ from typing import Mapping, NamedTuple, Optional
 
 from .reasons import Role
 
-RABBITMQ = "RabbitMQ"
-MNESIA = "Mnesia"
-ETCD = "etcd"
-
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
+
+
+class TableSystem(NamedTuple):
+    """A system with a member table that a link driver finds on its nodes, and the advice for it.
+
+    ``allows_connects``: a new link does it no harm. The other fields complete messages: how a member leaves, how a node
+    gets in, how to configure the topology, and how to end a partition.
+    """
+
+    name: str
+    allows_connects: bool
+    to_leave: str
+    to_connect: str
+    to_configure: str
+    to_heal: str = ""
 
 
 class TableReport(NamedTuple):
     """A member table that a member with links reports: links alone do not decide who is a member there.
 
-    ``system`` is RABBITMQ or MNESIA. ``partitions``: the members from which this one is partitioned, as the system
-    itself reports; None if it did not answer in time.
+    ``partitions``: the members from which this one is partitioned, as the system itself reports; None if it did not
+    answer in time.
     """
 
-    system: str
+    system: TableSystem
     partitions: Optional[frozenset[str]] = frozenset()
 
 

@@ -19,13 +19,13 @@ DISAGREE = "do not agree on who is in the cluster and runs"
 class View:
     """The peers that one observer lists.
 
-    ``synced`` are the peers with which the observer has finished its own bookkeeping (``global`` in Erlang), None where
+    ``synced`` are the peers with which the observer has finished its own bookkeeping, None where
     the system has no such notion. ``down`` are the peers that it lists and reports unreachable, ``linked`` all others.
     ``stopping``: the observer reports that it is stopping. ``hidden``: it takes no part in a transitive mesh, so each
     of its links is made alone. ``rejoined``: another run made it leave and rejoin lately. ``holds`` names the data that
     it has stored, if a connect would delete it. ``rare`` has the data of which not all members have a copy: each
-    member that has one, with a name for the data. ``table`` is None where the links are the membership. ``busy``: its
-    own bookkeeping does not answer, so that ``synced`` is empty.
+    member that has one, with a name for the data. ``table`` is None where the links are the membership. ``busy``: the
+    name of its bookkeeping process if that does not answer, so that ``synced`` is empty.
     """
 
     observer: str
@@ -38,7 +38,7 @@ class View:
     holds: frozenset[str] = frozenset()
     rare: frozenset[tuple[str, str]] = frozenset()
     table: Optional[TableReport] = None
-    busy: bool = False
+    busy: str = ""
 
     @cached_property
     def linked(self) -> frozenset[str]:

@@ -45,9 +45,9 @@ def may_be_lost(what: str, accept_loss: Iterable[str]) -> bool:
     return any(fnmatchcase(what, pattern) for pattern in accept_loss)
 
 
-def busy(name: str) -> str:
+def busy(view: View) -> str:
     """Why nobody leaves while this member's own bookkeeping does not answer."""
-    return f"`global` of {name} does not answer: it is busy or hangs, and nobody is told to leave meanwhile"
+    return f"{view.busy} of {view.observer} does not answer: it is busy or hangs, and nobody is told to leave meanwhile"
 
 
 def last_copy(only: Iterable[str], accept_loss: Iterable[str]) -> Optional[Obstacle]:
@@ -114,10 +114,8 @@ class Rules:
         reported_by = observation.unsettled.get(name)
         if not reported_by:
             return None
-        is_busy = observation.views[reported_by].busy
-        return Obstacle(
-            Reason.UNSTEADY, busy(reported_by) if is_busy else f"{reported_by} lists it as neither in nor out"
-        )
+        view = observation.views[reported_by]
+        return Obstacle(Reason.UNSTEADY, busy(view) if view.busy else f"{reported_by} lists it as neither in nor out")
 
     def _refused_as_unsteady(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
         """A connect would change nothing about a node that is neither in nor out."""

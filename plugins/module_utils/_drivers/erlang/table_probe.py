@@ -14,7 +14,7 @@ from typing import Any, Optional
 
 from ..._erldist.calls import RemoteCall
 from ..._erldist.terms import names_in
-from ..._model.member_table import MNESIA, RABBITMQ, TableReport
+from ..._model.member_table import TableReport
 from ..common.beam.forms import (
     EMPTY,
     atom,
@@ -29,6 +29,7 @@ from ..common.beam.forms import (
     unless_it_fails,
     variable,
 )
+from ..common.beam.table_systems import MNESIA, RABBITMQ
 
 _UNDEFINED = atom("undefined")
 _SHARED = "mnesia"

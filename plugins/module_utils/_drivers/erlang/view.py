@@ -141,5 +141,5 @@ def view_of(
         hidden=state.is_hidden,
         rejoined=state.rejoined,
         table=table,
-        busy=busy,
+        busy="`global`" if busy else "",
     )

@@ -14,7 +14,7 @@ from functools import partial
 from typing import AbstractSet, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.addresses import canonical
-from ..._model.member_table import DEAD, ETCD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
 from .ports import NodePorts, places_in, ports_in
 from .replies import Alarm, Listed, Status, host_of
 
@@ -138,7 +138,7 @@ def table_of(snapshot: ClusterSnapshot, main: MemberStatus, desired: AbstractSet
     leader = next((report.status.leader for report in _all_reports(snapshot) if report.proven), None)
     strangers = {name: _foreign_advice(report, main) for name, report in snapshot.strangers.items()}
     return MemberTable(
-        ETCD,
+        "etcd",
         entries,
         names.get(leader) if leader else None,
         _doubt(snapshot, main, names, entries),

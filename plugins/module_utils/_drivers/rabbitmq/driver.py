@@ -44,7 +44,11 @@ class RabbitDriver(BeamDriver):
         super().__init__(members)
         self._observer = ClusterObserver(members, topology)
         self._rules = HoldsData(
-            reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain, accept_loss=policy.accept_loss
+            reversible=False,
+            min_tolerance=policy.min_tolerance,
+            drain=policy.drain,
+            accept_loss=policy.accept_loss,
+            replicated="queues",
         )
         self._changes = Changes(members, config["grow"], self._rules.may_go)
 

@@ -10,8 +10,9 @@ from typing import Any, Mapping, NamedTuple, Optional
 
 from ..._erldist.terms import names_in
 from ..._model.errors import UnreachableError
-from ..._model.member_table import RABBITMQ, TableReport
+from ..._model.member_table import TableReport
 from ..._model.observation import View
+from ..common.beam.table_systems import RABBITMQ
 
 MNESIA, KHEPRI = "mnesia", "khepri"
 _STOPPED, _UNKNOWN, _JOINED = "stopped", "unknown", "joined"

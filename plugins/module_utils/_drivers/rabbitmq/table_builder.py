@@ -11,7 +11,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Collection, Iterable, Mapping, NamedTuple, Optional
 
-from ..._model.member_table import DEAD, RABBITMQ, RUNS, SILENT, Details, Entry, MemberTable, quorum_of
+from ..._model.member_table import DEAD, RUNS, SILENT, Details, Entry, MemberTable, quorum_of
+from ..common.beam.table_systems import RABBITMQ
 from .replies import NO_QUEUES, RabbitView, ReplicaStatus
 
 Views = Mapping[str, RabbitView]
@@ -88,7 +89,7 @@ def table_of(
     }
     parted = _partition(inside.values())
     return MemberTable(
-        RABBITMQ,
+        RABBITMQ.name,
         entries,
         doubt=parted or _doubt(main, inside, len(names)),
         missing=desired.difference(names),

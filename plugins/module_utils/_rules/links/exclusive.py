@@ -52,7 +52,7 @@ def _obstacle(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:
     """Why its members should not leave and rejoin."""
     slow = [name for name in island.names if views[name].busy]
     if slow:
-        return busy(slow[0])
+        return busy(views[slow[0]])
     if len(island.rejoining) * 2 > len(island.names):
         lacking = f"{len(island.rejoining)} of the {len(island.names)} members of its island lack links"
         return f"{lacking}, too many to let them leave and rejoin"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The members keep one table of all of them, and hold data of which others may have no copy (RabbitMQ).
+"""The members keep one table of all of them, and hold data of which others may have no copy.
 
 A node joins by itself, and loses what it had: so only one that has nothing does, as :class:`JoinsAlone` has it. A
 member leaves as :class:`Table` has it, and only if nothing is lost with it that nobody else has.
@@ -28,9 +28,11 @@ _JOINS = JoinsAlone(reversible=False)
 class HoldsData(Table):
     """
     accept_loss: the option of the policy.
+    replicated: what members hold replicas of, for messages.
     """
 
     accept_loss: tuple[str, ...] = ()
+    replicated: str = "data"
 
     def additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
@@ -49,12 +51,13 @@ class HoldsData(Table):
     def _copies(self, observation: Observation, wanted: frozenset[str]) -> Iterator[Action]:
         """Members that lack copies of what others have are joined once more, which gives them these."""
         table = observation.member_table
+        detail = f"it has no copy of some {self.replicated}"
         for name in sorted(table.lacking & wanted) if table else ():
             obstacle = self.nobody_leaves(observation)
             if obstacle:
                 yield refused(name, *obstacle)
             else:
-                yield Action(CONNECT, name, Reason.MISSING, asked(table, name), detail="it has no copy of some queues")
+                yield Action(CONNECT, name, Reason.MISSING, asked(table, name), detail=detail)
 
     def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb != CONNECT:
@@ -70,7 +73,7 @@ class HoldsData(Table):
         return last_copy(entry.only, self.accept_loss) if entry else None
 
     def may_go(self, copy: str) -> bool:
-        """Whether the policy accepts the loss of this queue or stream."""
+        """Whether the policy accepts the loss of something that only one member has."""
         return may_be_lost(copy, self.accept_loss)
 
     def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cluster keeps one table of its members, and changes it by a vote (etcd).
+"""The cluster keeps one table of its members, and changes it by a vote.
 
 So one change is made at a time, and each only while most voters run and agree. The dead go first, since each of them
 costs the others a vote. Then newcomers join, one after the other, without a vote until they have caught up. A member

@@ -7,12 +7,16 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import (
+    MNESIA,
+    RABBITMQ,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import table_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import StateQuery
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MNESIA, RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
 
 STATIC = {
     "topology": "queue",

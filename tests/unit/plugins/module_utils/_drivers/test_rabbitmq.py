@@ -11,6 +11,7 @@ from typing import Any, cast
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
     at_risk_in,
@@ -36,7 +37,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import READY, TERMINATING, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed

@@ -78,7 +78,7 @@ def test_who_rejoined_lately_in_vain_is_not_torn_out_again() -> None:
 @pytest.mark.parametrize("rules", [EXCLUSIVE, PAIRWISE])
 def test_while_one_is_busy_nobody_leaves_and_rejoins(rules) -> None:
     observation = without_link(mesh((1, 2, 3, 4, 5, 6)), 5, 6)
-    slow = dataclasses.replace(observation.views[name(2)], synced=frozenset(), busy=True)
+    slow = dataclasses.replace(observation.views[name(2)], synced=frozenset(), busy="`global`")
     found = plan(discovered(1, 2, 3, 4, 5, 6), Observation({**observation.views, name(2): slow}), AT_ONCE, rules)
     assert not any(action.rejoin for action in found.connects)
     assert f"`global` of {name(2)} does not answer" in found.refusals[0].detail

@@ -9,7 +9,6 @@ from dataclasses import dataclass, field, replace
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
-    ETCD,
     RUNS,
     SILENT,
     UNSTARTED,
@@ -75,7 +74,7 @@ class Cluster:
         )
         leader = next((entry.name for entry in entries if entry.voter and entry.state == RUNS), None)
         table = MemberTable(
-            ETCD,
+            "etcd",
             entries,
             leader if self.has_quorum else None,
             "" if self.has_quorum else "no quorum",

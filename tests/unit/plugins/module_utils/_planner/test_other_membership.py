@@ -8,7 +8,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import MNESIA, RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import (
+    MNESIA,
+    RABBITMQ,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import _is_settled
@@ -94,7 +98,7 @@ def test_a_whole_mesh_is_no_whole_cluster(table) -> None:
     assert not planned.actions
     assert not planned.converged
     (reason,) = planned.doubts
-    assert f"{table.system} keeps a member table of its own on {name(2)}" in reason
+    assert f"{table.system.name} keeps a member table of its own on {name(2)}" in reason
     # It parts a RabbitMQ cluster, and is no way out of there.
     assert ("driver_config.mesh_only: true" in reason) == (table is SHARED)
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RABBITMQ, TableReport
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     FAILED,
     NOT_READY,

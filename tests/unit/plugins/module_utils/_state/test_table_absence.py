@@ -9,7 +9,6 @@ from pathlib import Path
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
-    ETCD,
     RUNS,
     Entry,
     MemberTable,
@@ -42,7 +41,7 @@ class TableRuns(Runs):
         discovery, memory = Discovery.complete([Node(name) for name in listed]), self.memory()
         names = frozenset({"node1", "node2", third.name})
         running = frozenset(entry.name for entry in (*RUNNING, third) if entry.state == RUNS)
-        table = MemberTable(ETCD, (*RUNNING, third), "node1")
+        table = MemberTable("etcd", (*RUNNING, third), "node1")
         views = {name: View(name, names - {name}, down=names - running) for name in running}
         seen = Observation(views, member_table=table)
         memory.absence.record_discovery(discovery)

@@ -1,0 +1,21 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Vendor names and advice belong to the drivers."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+CORE = Path(__file__).parents[5] / "plugins" / "module_utils"
+VENDORS = re.compile(r"etcd|rabbit|mnesia|khepri|ejabberd|redis|valkey|mongo|`global`", re.IGNORECASE)
+
+
+@pytest.mark.parametrize("package", ["_planner", "_rules", "_model"])
+def test_core_names_no_vendor(package: str) -> None:
+    found = {path.name: VENDORS.findall(path.read_text()) for path in (CORE / package).rglob("*.py")}
+    assert found
+    assert {name: words for name, words in found.items() if words} == {}
