@@ -122,7 +122,7 @@ def _remark(name: str, desired: frozenset[str], observation: Observation) -> str
     if name in observation.down:
         remarks.append("down")
     if name in observation.tables:
-        remarks += [observation.tables[name].system, *_partitions(observation.tables[name])]
+        remarks += [observation.tables[name].system.name, *_partitions(observation.tables[name])]
     return ", ".join(remarks)
 
 
