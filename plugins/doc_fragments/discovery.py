@@ -34,13 +34,14 @@ options:
       - The options of the strategy. An option that the chosen O(strategy) does not have is an error.
       - V(kubernetes) takes C(api_key), C(ca_cert), C(cluster_domain), C(context), C(field_selector), C(host),
         C(include_not_ready), C(kubeconfig), C(lookup), C(mode), C(namespace), C(namespaces), C(node_basename),
-        C(node_basename_label), C(page_size), C(selector), C(service_name), C(timeout) and C(validate_certs).
+        C(node_basename_label), C(page_size), C(port_name), C(selector), C(service_name), C(timeout) and
+        C(validate_certs).
       - V(dns) takes C(nameservers), C(node_basename), C(port), C(query), C(tcp), C(timeout) and C(types).
       - V(dns_srv) takes C(nameservers), C(node_basename), C(port), C(query), C(tcp) and C(timeout).
       - V(kubernetes_dns) takes C(nameservers), C(node_basename), C(port), C(service), C(tcp), C(timeout) and C(types).
       - V(kubernetes_dns_srv) takes C(cluster_domain), C(nameservers), C(namespace), C(node_basename), C(port),
         C(service), C(tcp) and C(timeout).
-      - V(static) takes C(nodes).
+      - V(static) takes C(nodes) and C(verbatim).
       - V(local_epmd) takes C(epmd_port), C(node_host) and C(timeout).
       - V(erlang_hosts) takes C(epmd_port), C(hosts_file) and C(timeout).
       - V(gossip) takes C(broadcast_only), C(if_addr), C(listen), C(multicast_addr), C(multicast_if), C(multicast_ttl),
@@ -194,8 +195,10 @@ options:
       nodes:
         description:
           - For V(static). The nodes, and required. Each is a name such as V(app@10.0.0.1), or a dictionary with C(name)
-            and, where needed, C(address), C(state) and C(attributes). Only the drivers V(erlang) and V(ejabberd) need
-            the C(@).
+            and, where needed, C(address), C(port), C(peer_port), C(state) and C(attributes). Only the drivers for
+            Erlang nodes need the C(@).
+          - A name or an address may have a port, as in V(app@10.0.0.1:4371), V(10.0.0.1:2379), V([fd00::1]:2379) and
+            V(https://kv1.example.net:2379). One string may hold several entries, separated by commas.
         type: list
         elements: raw
       page_size:
@@ -209,6 +212,12 @@ options:
             that the nodes send to, V(45892) by default. Otherwise the port of nameservers that are given without one,
             V(53) by default.
         type: int
+      port_name:
+        description:
+          - For V(kubernetes). The name of the port on which the driver reaches the nodes. It is a port of the Service,
+            or with O(config.lookup=pods) of a container. A node without this port makes the discovery partial.
+          - Without it, a node's only TCP port is a hint, which a driver tries if its usual port refuses connections.
+        type: str
       query:
         description:
           - For V(dns) and V(dns_srv). The name to ask for, and required. It is a full name, which no search list
@@ -264,5 +273,10 @@ options:
         description:
           - For V(kubernetes). Whether the certificate of the API server is verified.
           - The default is what the kubeconfig says, otherwise V(true).
+        type: bool
+      verbatim:
+        description:
+          - For V(static). Whether a port stays part of the name and the address in which it is written.
+          - The default is V(true) with the driver V(exec) and with task files, otherwise V(false).
         type: bool
 """

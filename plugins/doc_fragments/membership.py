@@ -51,7 +51,8 @@ options:
         type: str
       client_port:
         description:
-          - For V(etcd). The port on which the members serve clients. The default is V(2379).
+          - For V(etcd). The port on which the members serve clients. It overrides the ports of the nodes.
+          - The default is the port of each node, or else V(2379).
         type: int
       cookie:
         description:
@@ -130,12 +131,15 @@ options:
         type: str
       peer_port:
         description:
-          - For V(etcd). The port on which a member that joins will listen for the others. The default is V(2380).
+          - For V(etcd). The port on which a member that joins will listen for the others. It overrides the peer
+            ports of the nodes.
+          - The default is the node's own C(peer_port). Without one it is V(2380), or for a node with another client
+            port than 2379, as far from that port as it is on the members.
         type: int
       port:
         description:
           - For V(erlang), V(ejabberd) and V(rabbitmq). The distribution port of all members, if they listen on a fixed
-            one. Then no port mapper is asked.
+            one. Then no port mapper is asked. It overrides the ports of the nodes.
         type: int
       preset:
         description:
@@ -220,8 +224,8 @@ options:
         name is appended to the args. A string is an atom, and a dictionary with the one key C(binary) or C(charlist) is
         of that type. By default the driver uses its own safe way.
       - With O(driver=exec), and required there, the command that connects an observer to a node, as a list of its
-        words. C({observer}), C({observer_address}), C({node}) and C({node_address}) are replaced. It runs without a
-        shell.
+        words. C({observer}), C({observer_address}), C({observer_port}), C({node}), C({node_address}) and
+        C({node_port}) are replaced. It runs without a shell.
     type: list
     elements: raw
   disconnect:
@@ -232,7 +236,7 @@ options:
   list_nodes:
     description:
       - The call or command that lists an observer's peers, in the form of O(connect). Nothing is appended to a call,
-        and a command cannot use C({node}) and C({node_address}).
+        and a command cannot use C({node}), C({node_address}) and C({node_port}).
     type: list
     elements: raw
   memory:

@@ -19,11 +19,12 @@ description:
     variables are the options in the file with the prefix C(topology_), such as C(topology_strategy), and
     C(topology_directory), the directory of the file. Tasks for it run on the control node.
   - Each discovered node becomes a host C(<topology>.<node name>) in the group C(cluster_<topology>), with the variables
-    C(node_name), C(node_address), C(node_state), C(node_attributes) and, if the address is known, C(ansible_host).
+    C(node_name), C(node_address), C(node_port), C(node_state), C(node_attributes) and, if the address is known,
+    C(ansible_host). C(node_port) is none if the source gives no port. It is not the port for SSH.
     C(node_attributes) is a dictionary with all other data of the source about the node.
   - A colon in a node's name, as in an IPv6 address, is replaced by a dash in the name of its host, since a colon
-    separates the patterns of C(--limit) and C(hosts). C(node_name) keeps the colon. Files in C(host_vars) apply
-    under either spelling; if both set a variable, the name with dashes wins.
+    separates the patterns of C(--limit) and C(hosts). Brackets are dropped. C(node_name) keeps both.
+    Files in C(host_vars) apply under either spelling; if both set a variable, the name with dashes wins.
   - If O(strict=true) finds an error in one node, or if a condition of O(filters) fails for one, no node of this
     topology becomes a host. A key of O(keyed_groups) that is a number, true or false is converted to text, such as
     C(True).
@@ -131,6 +132,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable, to_safe_group_name
 from ansible.template import trust_as_template
 
+from ..module_utils._config.topology import source_params
 from ..module_utils._model.nodes import COMPLETE
 from ..module_utils._model.options import Source
 from ..plugin_utils._inventory.cluster_file import (
@@ -303,7 +305,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
     def _templated(self, options: Mapping[str, Any]) -> dict[str, Any]:
         self.templar.available_variables = self._vars
         values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-        return dict(self.templar.template(values))
+        return source_params({**options, **self.templar.template(values)})
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
         if (name := _group_of(topology)) in self.inventory.hosts:
@@ -312,7 +314,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         group = self.inventory.add_group(name)
         try:
             for node in nodes:
-                variables = {f"node_{key}": value for key, value in node.items()}
+                variables = {f"node_{key}": value for key, value in {"port": None, **node}.items()}
                 if self._is_wanted(variables) and self._try(topology, self._check_node, topology, node["name"]):
                     self._add_node(topology, group, variables)
         except AnsibleError as error:

@@ -58,6 +58,7 @@ _list:
   sample:
     - name: web@10.0.0.1
       address: 10.0.0.1
+      port: 4371
       state: ready
       attributes: {}
 """

@@ -77,6 +77,7 @@ nodes:
   sample:
     - name: chat@10.0.0.1
       address: 10.0.0.1
+      port: 4371
       state: ready
       attributes: {}
   contains:
@@ -88,6 +89,22 @@ nodes:
       description: The address at which the node is reached. It is empty if the source does not have it.
       type: str
       sample: 10.0.0.1
+    port:
+      description: The port on which the node is reached. It is empty if the source does not have it.
+      type: int
+      sample: 4371
+    port_is_hint:
+      description: The protocol of RV(nodes[].port) is unknown, so a driver tries its usual port first.
+      returned: if true
+      type: bool
+    scheme:
+      description: V(http) or V(https).
+      returned: if the node was given as a URL
+      type: str
+    peer_port:
+      description: The port on which the other members of an etcd cluster reach the node.
+      returned: if the source has it
+      type: int
     state:
       description: V(ready), V(not_ready) or V(terminating).
       type: str

@@ -38,10 +38,13 @@ class Member:
 
     process: subprocess.Popen[bytes]
 
-    def __init__(self, name: str, address: str, home: Path, tls: CertificateAuthority | None = None) -> None:
+    def __init__(
+        self, name: str, address: str, home: Path, tls: CertificateAuthority | None = None, port: int = CLIENT_PORT
+    ) -> None:
         self.name = name
         self.address = address
-        self.peer_url = f"http://{self._host}:{PEER_PORT}"
+        self.port = port
+        self.peer_url = f"http://{self._host}:{port + 1}"
         self.directory = home / name
         self._log = home / f"{name}.log"
         self._cluster = ""
@@ -52,6 +55,14 @@ class Member:
     @property
     def _host(self) -> str:
         return f"[{self.address}]" if ":" in self.address else self.address
+
+    @property
+    def url(self) -> str:
+        return f"{self._scheme}://{self._host}:{self.port}"
+
+    @property
+    def endpoint(self) -> str:
+        return f"{self._host}:{self.port}"
 
     @property
     def node(self) -> dict[str, str]:
@@ -66,7 +77,7 @@ class Member:
         everyone = new or (*joins, *([self] if joins and self not in joins else []))
         if everyone:
             self._cluster = ",".join(f"{member.name}={member.peer_url}" for member in everyone)
-        client = f"{self._scheme}://{self._host}:{CLIENT_PORT}"
+        client = self.url
         # fmt: off
         arguments = [
             "--name", self.name, "--data-dir", self.directory, "--initial-cluster", self._cluster,
@@ -106,7 +117,7 @@ class Member:
         if self._tls and self._own:
             context = self._tls.trusting()
             context.load_cert_chain(self._own)
-        url = f"{self._scheme}://{self._host}:{CLIENT_PORT}/{path}"
+        url = f"{self.url}/{path}"
         return urllib.request.urlopen(urllib.request.Request(url, content), timeout=timeout, context=context)
 
     def leads(self) -> bool:
@@ -156,7 +167,10 @@ class Member:
 class Members(list[Member]):
     """Of one cluster. :meth:`newcomer` makes another one, which is stopped with them."""
 
-    def __init__(self, addresses: Iterable[str], home: Path, tls: CertificateAuthority | None) -> None:
+    def __init__(
+        self, addresses: Iterable[str], home: Path, tls: CertificateAuthority | None, ports: Iterable[int] = ()
+    ) -> None:
+        self._ports = iter(ports)
         self._home = home
         self._tls = tls
         self._addresses = iter(addresses)
@@ -164,7 +178,9 @@ class Members(list[Member]):
         super().__init__()
 
     def newcomer(self) -> Member:
-        member = Member(f"kv{len(self.made) + 1}", next(self._addresses), self._home, self._tls)
+        member = Member(
+            f"kv{len(self.made) + 1}", next(self._addresses), self._home, self._tls, next(self._ports, CLIENT_PORT)
+        )
         self.made.append(member)
         return member
 
@@ -175,13 +191,16 @@ def hex_ids(member: Member) -> list[str]:
 
 
 @contextmanager
-def etcds(count: int, tls: CertificateAuthority | None = None, addresses: Iterable[str] = ()) -> Iterator[Members]:
+def etcds(
+    count: int, tls: CertificateAuthority | None = None, addresses: Iterable[str] = (), ports: Iterable[int] = ()
+) -> Iterator[Members]:
     """A healthy cluster of so many members.
 
     :param addresses: theirs, and then those of newcomers; on loopback by default.
+    :param ports: their client ports, in the same order. Each peer port is the next number.
     """
     with TemporaryDirectory(prefix="etcd-") as home:
-        members = Members(addresses or loopback_addresses(count + 10), Path(home), tls)
+        members = Members(addresses or loopback_addresses(count + 10), Path(home), tls, ports)
         members += [members.newcomer() for _number in range(count)]
         try:
             for member in members:

@@ -346,13 +346,6 @@ def test_without_a_snapshot_nothing_is_changed(tmp_path: Path) -> None:
         assert snapshot.stat().st_mode & 0o777 == 0o600
 
 
-@pytest.mark.parametrize("node", ["127.0.0.1:2379", "kv1.test:2379"])
-def test_a_node_that_is_written_as_an_endpoint_is_told(node: str) -> None:
-    params = {"strategy": "static", "config": {"nodes": [node]}, "driver": "etcd"}
-    with pytest.raises(RoundError, match="has a port: .* driver_config.client_port"):
-        converge(topology_of(params), False, 1)
-
-
 @pytest.mark.parametrize(
     ("fault", "problem"),
     [

@@ -55,14 +55,6 @@ def test_a_new_server_with_the_name_of_a_member_that_runs_is_another_one() -> No
         assert refusals(result) == {f"{old.name} ({number})": "prune_live", old.name: "awaiting_start"}
 
 
-def test_a_node_with_a_port_is_not_added() -> None:
-    with etcds(1) as members:
-        members[0].wait_for_changes()
-        result = heal(members, config={"nodes": [members[0].node, "kv2.test:2379"]})
-        assert (result["changed"], result["verdict"]) == (False, "not_whole")
-        assert "kv2.test:2379 has a port: " in " ".join(result["warnings"])
-
-
 def test_a_dead_member_that_is_listed_with_a_port_stays() -> None:
     with etcds(3) as members:
         *others, dead = members

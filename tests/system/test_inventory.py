@@ -15,7 +15,7 @@ from tests.harness.ansible.inventories import TEMPLATE_TEXT, bare, evaluate, is_
 
 
 def test_topologies_and_their_nodes_are_hosts(ansible: Ansible, tmp_path: Path) -> None:
-    node = {"name": "b@host", "address": "127.0.0.2", "state": "not_ready", "attributes": {"zone": "x"}}
+    node = {"name": "b@host", "address": "127.0.0.2:4371", "state": "not_ready", "attributes": {"zone": "x"}}
     policy = {"max_prune": "1"}
     data = ansible.inventory(
         write(tmp_path, {"my-app": static("a@127.0.0.1", node, policy=policy, connect=["m", "f", []])})
@@ -38,6 +38,7 @@ def test_topologies_and_their_nodes_are_hosts(ansible: Ansible, tmp_path: Path) 
         "node_address": "127.0.0.2",
         "node_state": "not_ready",
         "node_attributes": {"zone": "x"},
+        "node_port": 4371,
     }
 
 

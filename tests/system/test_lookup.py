@@ -22,7 +22,9 @@ def _message(run: Run) -> Any:
 
 def test_options_are_one_topology(ansible: Ansible) -> None:
     run = _evaluate(ansible, "query('selfheal.cluster.nodes', strategy='static', config={'nodes': ['a@127.0.0.1']})")
-    assert _message(run) == [{"name": "a@127.0.0.1", "address": "127.0.0.1", "state": "ready", "attributes": {}}]
+    assert _message(run) == [
+        {"name": "a@127.0.0.1", "address": "127.0.0.1", "state": "ready", "attributes": {}, "port": None}
+    ]
 
 
 def test_terms_are_topologies_that_take_what_they_lack_from_the_options(ansible: Ansible) -> None:

@@ -17,11 +17,14 @@ SECRET = "a-token-nobody-may-see"
 
 
 def test_it_lists_nodes_in_every_state(ansible: Ansible) -> None:
-    nodes = ["a@127.0.0.1", {"name": "b@host", "address": "127.0.0.2", "state": "terminating", "attributes": {"x": 1}}]
+    nodes = [
+        "a@127.0.0.1",
+        {"name": "b@host", "address": "127.0.0.2:4371", "state": "terminating", "attributes": {"x": 1}},
+    ]
     result = ansible.module("selfheal.cluster.nodes_info", strategy="static", config={"nodes": nodes})
     assert result["nodes"] == [
-        {"name": "a@127.0.0.1", "address": "127.0.0.1", "state": "ready", "attributes": {}},
-        {"name": "b@host", "address": "127.0.0.2", "state": "terminating", "attributes": {"x": 1}},
+        {"name": "a@127.0.0.1", "address": "127.0.0.1", "state": "ready", "attributes": {}, "port": None},
+        {"name": "b@host", "address": "127.0.0.2", "state": "terminating", "attributes": {"x": 1}, "port": 4371},
     ]
     assert (result["status"], result["reasons"], result["changed"]) == ("complete", [], False)
 

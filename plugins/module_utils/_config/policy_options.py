@@ -8,8 +8,9 @@ from __future__ import annotations
 import re
 from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
 
+from .._model.endpoints import has_credentials
 from .._model.errors import OptionError
-from .._model.names import HAS_PORT, loose_name, why_not_a_host
+from .._model.names import loose_name, why_not_a_host
 from .._model.options import A_DAY, Spec
 from .._model.policy import Policy
 from .values import duration_of, list_of
@@ -98,14 +99,15 @@ def policy_of(
     )
 
 
-def check_protect(patterns: Iterable[str], erlang_names: bool = False) -> None:
+def check_protect(patterns: Iterable[str]) -> None:
     """Check that each pattern of ``protect`` can match a name.
 
-    :param erlang_names: whether the members are Erlang nodes, whose names have no port.
     :raises OptionError: a pattern cannot, so that it would protect nothing.
     """
     for pattern in patterns:
-        problem = _why_matches_nothing(pattern, erlang_names)
+        if has_credentials(pattern):
+            raise OptionError("policy.protect", "an entry has a user name or a password: write the host alone")
+        problem = _why_matches_nothing(pattern)
         if problem:
             raise OptionError(
                 "policy.protect",
@@ -114,13 +116,11 @@ def check_protect(patterns: Iterable[str], erlang_names: bool = False) -> None:
             )
 
 
-def _why_matches_nothing(pattern: str, erlang_names: bool) -> Optional[str]:
+def _why_matches_nothing(pattern: str) -> Optional[str]:
     loose = loose_name(pattern)
     example = _WILDCARD.sub("x", loose)
     if not _NAME.fullmatch(example):
         return "does not have the form of a name"
-    if erlang_names and why_not_a_host(pattern.rpartition("@")[2]) == HAS_PORT:
-        return HAS_PORT
     return why_not_a_host(loose.rpartition("@")[2]) if example == loose else None
 
 
@@ -134,5 +134,7 @@ def policy_warnings(policy: Policy, whose: str, used: Collection[str] = ()) -> I
     if unused:
         yield f"{', '.join(f'policy.{key}' for key in unused)}: has no effect with {whose} and can be removed"
     for pattern in policy.scope:
+        if "://" in pattern:
+            yield "policy.scope: a URL matches no member: write a name, a host or host:port"
         if " " in pattern:
             yield f"policy.scope: {pattern!r} is read as one pattern with a blank in it: separate patterns with commas"

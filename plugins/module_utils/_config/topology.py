@@ -5,13 +5,14 @@
 
 from __future__ import annotations
 
-from typing import Any, Collection, Mapping, Optional
+from typing import Any, Collection, Mapping, Optional, Sequence
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from .._drivers import registry as drivers
 from .._model.errors import OptionError
-from .._model.names import HAS_PORT, check_node_name, why_not_a_host
+from .._model.names import check_node_name, why_not_a_host
+from .._model.nodes import Node
 from .._model.options import (
     CALLS,
     DURATION,
@@ -32,10 +33,24 @@ from .policy_options import check_protect, policy_of, policy_warnings
 from .values import duration_of, list_of, time_of
 
 AUTO = "auto"
+_STATIC = "static"
 BUSY = "busy"
 """The value of ``fail_on`` for a run that changed nothing because another run held the lock."""
 _OPTIONAL_FEATURES = {**{call: call for call in CALLS}, FENCE: f"policy.{FENCE}"}
 """The paths of the options that only some drivers support."""
+
+
+def source_params(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Return ``strategy`` and ``config`` of a topology, with the default of ``verbatim`` that follows from its driver.
+
+    Commands and task files use names and addresses as they are written, such as ``system@10.0.0.1:2552``.
+    """
+    params = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
+    config = params.get("config")
+    has_own_commands = options.get("driver") == "exec" or options.get("list_nodes_tasks")
+    if has_own_commands and params.get("strategy") == _STATIC and isinstance(config, Mapping):
+        params["config"] = {**config, "verbatim": True} if config.get("verbatim") is None else config
+    return params
 
 
 def source_of(params: Mapping[str, Any]) -> Source:
@@ -59,7 +74,7 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     :raises OptionError: see :func:`source_of`.
     """
 
-    source = source_of(params)
+    source = source_of({**params, **source_params(params)})
     strategy_options = strategies.options_of(source.strategy)
     driver = params.get("driver") or DEFAULT_DRIVER
     check_known("driver", driver, drivers.NAMES)
@@ -67,11 +82,11 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     driver_config = _with_defaults("driver_config", driver, options, params.get("driver_config") or {})
     check_taken(f"driver {driver!r}", options, params)
     _check_ranges("driver_config", options, driver_config)
-    _check_node_names(driver, options, source)
+    overridden = options.check_nodes(driver_config, _checked_nodes(driver, options, source))
     options.check_source(driver_config, source.strategy, strategy_options)
     preset = driver_config[options.other_driver] if options.other_driver else None
     policy = policy_of(params.get("policy") or {}, source.config, strategy_options.may_lack_live, options.keeps_table)
-    check_protect(policy.protect, options.erlang_names)
+    check_protect(policy.protect)
     used = drivers.options_of(preset or driver).policy
     return Topology(
         source,
@@ -80,7 +95,7 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
         policy,
         **{call: _unless_builtin(options, call, params.get(call)) for call in CALLS},
         paused_until=pause_of(params.get("paused_until")),
-        warnings=tuple(policy_warnings(policy, f"driver {preset or driver!r}", used)),
+        warnings=(*overridden, *policy_warnings(policy, f"driver {preset or driver!r}", used)),
     )
 
 
@@ -165,29 +180,36 @@ def _check_ranges(path: str, options: Options, values: Mapping[str, Any]) -> Non
         option.check(f"{path}.{key}", value)
 
 
-def _check_node_names(driver: str, options: DriverOptions, source: Source) -> None:
-    """Check that the source yields node names of the form that the driver needs."""
+def _checked_nodes(driver: str, options: DriverOptions, source: Source) -> Sequence[Node]:
+    """Check that the source yields nodes of the form that the driver needs, and return those of a static list."""
     config = source.config
     has_basename = config.get("node_basename") or config.get("node_basename_label")
     if options.erlang_names and "node_basename" in config and not has_basename:
         raise OptionError("config.node_basename", f"is required by driver {driver!r}")
-    for index, entry in enumerate(config.get("nodes") or ()):
+    if source.strategy != _STATIC or not (options.erlang_names or options.keeps_table):
+        return ()
+    if config["verbatim"]:
+        raise OptionError("config.verbatim", f"is not for driver {driver!r}, which needs host and port apart")
+    nodes = strategies.discover(source).nodes
+    for index, (entry, node) in enumerate(zip(config["nodes"], nodes)):
         option = f"config.nodes[{index}]"
-        node = entry if isinstance(entry, Mapping) else {"name": entry}
         if options.erlang_names:
-            check_node_name(option, node.get("name"))
-        # With an address of its own the node answers by its real name, and the planner keeps it.
-        if (options.erlang_names or options.keeps_table) and not node.get("address"):
-            _check_host(option, str(node.get("name")), options.erlang_names)
+            check_node_name(option, node.name)
+        _check_address(option, node, isinstance(entry, Mapping) and bool(entry.get("address")), options.erlang_names)
+    return nodes
 
 
-def _check_host(option: str, name: str, is_erlang: bool) -> None:
-    problem = why_not_a_host(name.rpartition("@")[2])
-    # The driver etcd itself reports a node with a port, and keeps its member.
-    if problem and (is_erlang or problem != HAS_PORT):
-        port = ", and the port in driver_config.port" if problem == HAS_PORT else ""
-        example = "app@10.0.0.1" if is_erlang else "10.0.0.1"
-        raise OptionError(option, f"the host in {name!r} {problem}: write the node as {example}{port}")
+def _check_address(option: str, node: Node, has_address: bool, is_erlang: bool) -> None:
+    address = node.address or ""
+    if has_address and ("/" in address or "@" in address):
+        raise OptionError(f"{option}.address", "is not a host, host:port, or an HTTP or HTTPS URL")
+    if is_erlang and (node.scheme or node.peer_port):
+        raise OptionError(option, "an Erlang node has no URL and no peer_port: write it as app@10.0.0.1:4371")
+    # With an address of its own the node answers by its real name, and the planner keeps it.
+    problem = None if has_address else why_not_a_host(address)
+    if problem:
+        example = "app@10.0.0.1 or app@10.0.0.1:4371" if is_erlang else "10.0.0.1 or 10.0.0.1:2379"
+        raise OptionError(option, f"the host in {node.name!r} {problem}: write the node as {example}")
 
 
 def check_taken(driver: str, options: DriverOptions, params: Mapping[str, Any]) -> None:

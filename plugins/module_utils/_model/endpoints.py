@@ -72,6 +72,11 @@ def endpoint_in(text: str) -> Optional[Endpoint]:
         return None
 
 
+def has_credentials(text: str) -> bool:
+    """Return True if the text has ``user:password@`` or is a URL with a user. No message may quote such text."""
+    return ":" in text.rpartition("@")[0]
+
+
 def port_of(value: Any) -> Optional[int]:
     """Return a number or its digits as a port, or None if the value is not a port."""
     if isinstance(value, str) and re.fullmatch(r"[0-9]{1,5}", value):

@@ -11,13 +11,12 @@ from typing import Any, Optional
 from .addresses import canonical, same_text
 from .errors import OptionError
 
-HAS_PORT = "has a port"
-
 _BASENAME = re.compile(r"[A-Za-z0-9_-]+")
 _NODE_NAME = re.compile(r"[A-Za-z0-9_-]+@[A-Za-z0-9_.:%-]*[A-Za-z0-9_:][A-Za-z0-9_.:%-]*")
 _OTHER_NAME = re.compile(r"[A-Za-z0-9_:][A-Za-z0-9_.:%-]{0,254}")
 
 _WITH_PORT = re.compile(r"(?P<host>[^:]*|\[.*\]):[0-9]+")
+_URL = re.compile(r"^https?://([^/@]*)/?$", re.IGNORECASE)
 _DOTTED_NUMBERS = re.compile(r"[0-9]*(?:\.[0-9]*)+")
 
 
@@ -31,10 +30,13 @@ def check_node_name(option: str, name: Any) -> str:
     return name
 
 
+def has_port(text: str) -> bool:
+    """Return True if the text has the form ``host:port`` or ``[v6]:port``, whether or not its parts are valid."""
+    return _WITH_PORT.fullmatch(text) is not None
+
+
 def why_not_a_host(text: str) -> Optional[str]:
     """Return why the text is neither an IP address nor a host name, for mistakes that look like one of them."""
-    if _WITH_PORT.fullmatch(text):
-        return HAS_PORT
     if ":" in text or _DOTTED_NUMBERS.fullmatch(text):
         return None if canonical(text.partition("%")[0]) else "is not a valid IP address"
     return "is not a valid host name" if ".." in text or text.startswith(".") else None
@@ -43,10 +45,10 @@ def why_not_a_host(text: str) -> Optional[str]:
 def loose_name(name: str) -> str:
     """Return a key that is equal for all names by which a person may mean one node.
 
-    It ignores surrounding blanks, letter case, a final dot, a port, and the spelling of an IP address. Use it only to
-    keep a member: two nodes can have the same key.
+    It ignores surrounding blanks, letter case, a final dot, a port, the scheme of a URL, and the spelling of an IP
+    address. Use it only to keep a member: two nodes can have the same key.
     """
-    base, at, host = name.strip().rpartition("@")
+    base, at, host = _URL.sub(r"\1", name.strip()).rpartition("@")
     if with_port := _WITH_PORT.fullmatch(host):
         host = with_port["host"]
     if host.startswith("[") and canonical(host[1:-1]):

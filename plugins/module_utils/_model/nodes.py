@@ -18,6 +18,8 @@ NODE_STATES = (READY, NOT_READY, TERMINATING)
 ADDRESSES = "addresses"
 """The attribute that has every address of a node, where its source knows several."""
 
+PORT_DETAILS = ("port_is_hint", "scheme", "peer_port")
+
 COMPLETE = "complete"
 PARTIAL = "partial"
 FAILED = "failed"
@@ -47,8 +49,9 @@ class Node(NamedTuple):
         return None if self.port_is_hint else self.port
 
     def as_dict(self) -> dict[str, Any]:
-        """What users see of it."""
-        return {"name": self.name, "address": self.address, "state": self.state, "attributes": dict(self.attributes)}
+        """Return the node as users see it. The details of its port are left out unless they are set."""
+        found = {**self._asdict(), "attributes": dict(self.attributes)}
+        return {key: value for key, value in found.items() if value or key not in PORT_DETAILS}
 
 
 class Answered(NamedTuple):

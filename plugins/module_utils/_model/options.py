@@ -10,6 +10,7 @@ from typing import Any, Callable, Collection, Iterable, Mapping, Optional, Seque
 
 from .errors import OptionError
 from .names import check_basename
+from .nodes import Node
 from .policy import Policy
 from .suggestions import did_you_mean
 
@@ -109,6 +110,22 @@ def any_source(config: Mapping[str, Any], strategy: str, options: StrategyOption
     """Accept the source, whichever it is."""
 
 
+def any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> Sequence[str]:
+    """Accept the nodes without a warning."""
+    return ()
+
+
+def overridden_ports(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> list[str]:
+    """Return a warning if a port in ``driver_config`` is used in place of ports that are listed, by node name."""
+    names = [name for name, own in listed.items() if port and own not in (None, port)]
+    if not names:
+        return []
+    more = f" and {len(names) - 1} more" if len(names) > 1 else ""
+    return [
+        f"driver_config.{option} ({port}) overrides the port of {names[0]}{more} in config.nodes: remove one of them"
+    ]
+
+
 def never(config: Mapping[str, Any]) -> bool:
     """Say no of any options."""
     return False
@@ -158,6 +175,8 @@ class DriverOptions(Options):
     keeps_table: the cluster itself keeps a table of its members, so that it tells who is one.
     check_source: takes ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` where the
         one does not go with the other.
+    check_nodes: takes ``driver_config`` and the nodes of a static list, and returns warnings or raises
+        :class:`OptionError`.
     """
 
     erlang_names: bool = False
@@ -168,6 +187,7 @@ class DriverOptions(Options):
     own_way: Mapping[str, list[Any]] = field(default_factory=dict)
     keeps_table: bool = False
     check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = any_source
+    check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = any_nodes
 
 
 def check_known(option: str, value: Any, known: Collection[str]) -> None:

@@ -10,7 +10,7 @@ import math
 from dataclasses import replace
 from typing import Any, Dict, List, Mapping, Tuple
 
-from .._model.nodes import COMPLETE, FAILED, NODE_STATES, PARTIAL, READY, Answered, Discovery, Node
+from .._model.nodes import COMPLETE, FAILED, NODE_STATES, PARTIAL, PORT_DETAILS, READY, Answered, Discovery, Node
 
 _MOST = 10000
 """The most entries of ``answers``, of ``still_running`` and of ``notes``."""
@@ -108,4 +108,5 @@ def _node_of(node: Any) -> Node:
     state = node.get("state") or READY
     if state not in NODE_STATES:
         raise ValueError(f"node {node['name']!r}: state {state!r} is none of {', '.join(NODE_STATES)}")
-    return Node(node["name"], node.get("address"), state, dict(node.get("attributes") or {}))
+    ports = {key: node[key] for key in ("port", *PORT_DETAILS) if key in node}
+    return Node(node["name"], node.get("address"), state, dict(node.get("attributes") or {}), **ports)

@@ -13,7 +13,9 @@ from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple,
 
 from .._drivers.base import Phase
 from .._model.addresses import same_text
+from .._model.endpoints import Endpoint
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
+from .._model.names import has_port
 from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
 from .._model.observation import Observation, Unreachable
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
@@ -204,6 +206,8 @@ def _now(advice: Advice) -> List[StoryLine]:
 
 
 def _address(name: str, node: Optional[Node]) -> str:
+    if node and node.address and node.known_port and not has_port(node.address) and "/" not in node.address:
+        return Endpoint(node.address, node.known_port).authority
     return (node.address if node else None) or name.partition("@")[2] or "none"
 
 

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any, Mapping, Optional, Sequence
 
 from .._model.addresses import same_text, usable
@@ -24,6 +25,9 @@ OPTIONS = StrategyOptions(
 
 
 _ROOT = "."
+# The services of etcd's own DNS discovery. They may end in -ssl and in the name of a cluster.
+_ETCD_CLIENT = re.compile(r"_etcd-client[-.]", re.IGNORECASE)
+_ETCD_SERVER = re.compile(r"_etcd-server[-.]", re.IGNORECASE)
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -43,16 +47,17 @@ def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query
     service, answer = service_of(query), result.answers["SRV"]
     if service and any(same_text(record.target) == service for record in answer.records):
         return Discovery.failed([f"{option}: {virtual_ip(service)}"])
-    nodes, left_out = nodes_of(config["node_basename"], answer, several_ports=service is not None)
+    nodes, left_out = nodes_of(config["node_basename"], answer, several_ports=service is not None, query=query)
     return result.discovery(nodes, left_out)
 
 
 def nodes_of(
-    basename: Optional[str], answer: RecordsAnswer, several_ports: bool = False
+    basename: Optional[str], answer: RecordsAnswer, several_ports: bool = False, query: str = ""
 ) -> tuple[list[Node], list[str]]:
     """Turn SRV records into nodes.
 
     :param several_ports: a node has a record for each of its ports. Otherwise each port is an instance of its own.
+    :param query: the name of the records, whose service says what the port is for.
     :returns: one node for each target, by name, with the attributes of its most wanted record; and why a record gave
         none, or stands for several instances.
     """
@@ -77,7 +82,14 @@ def nodes_of(
         addresses = answer.addresses.get(target, ())
         if addresses:
             addresses = usable(addresses)
-        nodes.append(_node(name, host, records, addresses))
+        ports = sorted({record.port for record in records})
+        if len(ports) > 1 and not basename and _ETCD_CLIENT.match(query):
+            for port in ports:
+                own = [record for record in records if record.port == port]
+                nodes.append(_node(f"{name}:{port}", host, own, addresses, query))
+            records = records[:1]
+        else:
+            nodes.append(_node(name, host, records, addresses, query))
         if len(records) > 1 or len(addresses) > 1:
             left_out += _shared(host, records, addresses, several_ports)
     return nodes, left_out
@@ -90,14 +102,19 @@ def _spelling(records: Sequence[Srv]) -> str:
     return min((record.target for record in records), key=str.swapcase)[:-1]
 
 
-def _node(name: str, host: str, records: Sequence[Srv], addresses: Sequence[str]) -> Node:
+def _node(name: str, host: str, records: Sequence[Srv], addresses: Sequence[str], query: str) -> Node:
     record = records[0]
     if len(records) > 1:
         record = min(records, key=lambda one: (one.priority, -one.weight, one.port))
     attributes: dict[str, Any] = {"port": record.port, "priority": record.priority, "weight": record.weight}
     if len(addresses) > 1:
         attributes[ADDRESSES] = list(addresses)
-    return Node(name, addresses[0] if addresses else host, attributes=attributes)
+    address = addresses[0] if addresses else host
+    port = record.port if record.port and all(one.port == record.port for one in records) else None
+    if _ETCD_SERVER.match(query):
+        return Node(name, address, attributes=attributes, peer_port=port)
+    is_hint = port is not None and not _ETCD_CLIENT.match(query)
+    return Node(name, address, attributes=attributes, port=port, port_is_hint=is_hint)
 
 
 def _shared(host: str, records: Sequence[Srv], addresses: Sequence[str], several_ports: bool) -> list[str]:

@@ -10,6 +10,7 @@ import socket
 from typing import Any, Iterable, Mapping
 
 from .._erldist import epmd
+from .._model.endpoints import port_of
 from .._model.errors import DiscoveryError, OptionError, UnreachableError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
@@ -64,5 +65,8 @@ def nodes_of(host: str, address: str, registered: Iterable[tuple[str, int]]) -> 
             left_out.append(
                 f"epmd: {len(dist_ports)} nodes share the name {base!r}, and nodes with one name count as one node"
             )
-        nodes.append(Node(name, address, attributes={"port": dist_ports[0]}))
+        # A restart changes the port, so drivers still query epmd first.
+        nodes.append(
+            Node(name, address, attributes={"port": dist_ports[0]}, port=port_of(dist_ports[0]), port_is_hint=True)
+        )
     return nodes, left_out

@@ -18,6 +18,7 @@ from urllib.parse import urlsplit
 
 from .._io.threads import within
 from .._model.addresses import ip_of, text_of, why_no_host
+from .._model.endpoints import port_of
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import name_of
 from .._model.nodes import NODE_STATES, NOT_READY, READY, TERMINATING, Discovery, Node
@@ -230,7 +231,15 @@ def _node(basename: Optional[str], container: Mapping[str, Any]) -> Node:
         raise _Unusable(f"{subject}: {address}: {problem}")
     name = name_of("Rancher", basename, address)
     attributes = {f"container_{key}" if key == "name" else key: container.get(key) for key in _ATTRIBUTES}
-    return Node(name, address, _state(container), attributes)
+    port = _only_port(container.get("ports"))
+    return Node(name, address, _state(container), attributes, port, port is not None)
+
+
+def _only_port(published: Any) -> Optional[int]:
+    """Return the container's port if it publishes exactly one TCP port, as in ``0.0.0.0:8080:80/tcp``."""
+    entries = published if isinstance(published, list) else ()
+    ports = {str(one).rpartition(":")[2].partition("/")[0] for one in entries if not str(one).endswith("/udp")}
+    return port_of(ports.pop()) if len(ports) == 1 else None
 
 
 def _state(container: Mapping[str, Any]) -> str:

@@ -5,75 +5,124 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping
+from typing import Any, Mapping, Optional
 
 from .._model.addresses import same_address, same_text
+from .._model.endpoints import Endpoint, endpoint_in, has_credentials, parse_endpoint, port_of
 from .._model.errors import OptionError
-from .._model.names import check_name
+from .._model.names import check_name, has_port
 from .._model.nodes import NODE_STATES, READY, Discovery, Node
 from .._model.options import Option, StrategyOptions
 
-OPTIONS = StrategyOptions({"nodes": Option("list", elements="raw", required=True, may_be_empty=True)})
+OPTIONS = StrategyOptions(
+    {"nodes": Option("list", elements="raw", required=True, may_be_empty=True), "verbatim": Option("bool")}
+)
 
-_KEYS = ("name", "address", "state", "attributes")
+_KEYS = ("name", "address", "port", "peer_port", "state", "attributes")
+_FORMS = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example.net:2379 or app@10.0.0.1:4371"
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """
+    """Parse the listed nodes.
+
     :raises OptionError: ``nodes`` is not a list, an entry is not a node, or two entries have the same name, in whatever
         spelling.
     """
     entries = config["nodes"]
     if not isinstance(entries, (list, tuple)):
         raise OptionError("config.nodes", f"{entries!r} is not a list")
-    places: dict[str, tuple[str, str]] = {}
-    nodes = []
+    seen: dict[str, tuple[Node, str]] = {}
     for index, entry in enumerate(entries):
         option = f"config.nodes[{index}]"
-        node = _node(option, entry)
-        key = _key(node.name)
-        if key in places:
-            its, place = places[key]
+        node = _node(option, entry, bool(config.get("verbatim")))
+        first, place = seen.setdefault(_key(node.name), (node, option))
+        if place != option:
+            its = first.name
             again = "is already" if its == node.name else f"is another spelling of {its!r}, which is already"
-            raise OptionError(option, f"{node.name!r} {again} {place}")
-        places[key] = (node.name, option)
-        nodes.append(node)
-    return Discovery.complete(nodes)
+            port = "" if first.port == node.port else ", with another port: list each node once"
+            raise OptionError(option, f"{node.name!r} {again} {place}{port}")
+    return Discovery.complete([node for node, _place in seen.values()])
 
 
-def _node(option: str, entry: Any) -> Node:
+def _node(option: str, entry: Any, verbatim: bool) -> Node:
     if isinstance(entry, Mapping):
-        return _node_of_mapping(option, entry)
-    name = check_name(option, entry)
-    return Node(name, _host(name))
+        return _node_of_mapping(option, entry, verbatim)
+    return _node_of_name(option, entry, verbatim)
 
 
-def _node_of_mapping(option: str, entry: Mapping[str, Any]) -> Node:
+def _node_of_name(option: str, text: Any, verbatim: bool) -> Node:
+    """Parse a name. A port is part of the name only without an ``@``, where it tells two nodes on one host apart."""
+    if not isinstance(text, str):
+        check_name(option, text)
+    if has_credentials(text):
+        raise OptionError(option, "has a user name or a password: leave them out, and set them in driver_config")
+    base, at, place = text.rpartition("@")
+    if "://" not in place and not place.startswith("[") and (verbatim or not has_port(place.partition("/")[0])):
+        return Node(check_name(option, text), place, port=(endpoint_in(place) or Endpoint(place)).port)
+    try:
+        endpoint = parse_endpoint(place)
+    except ValueError as error:
+        raise OptionError(option, f"{error}: {_FORMS}") from None
+    name = check_name(option, f"{base}@{endpoint.host}") if at else endpoint.authority
+    return Node(name, endpoint.host, port=endpoint.port, scheme=endpoint.scheme)
+
+
+def _node_of_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> Node:
     for key in entry:
         if key not in _KEYS:
             raise OptionError(f"{option}.{key}", f"is not a key of a node (its keys: {', '.join(_KEYS)})")
     given = {key: value for key, value in entry.items() if value is not None}
     if "name" not in given:
         raise OptionError(f"{option}.name", "is required")
-    name = check_name(f"{option}.name", given["name"])
-    address = given.get("address", _host(name))
-    if not isinstance(address, str) or not address.strip():
-        raise OptionError(f"{option}.address", f"{address!r} is not an address")
+    node = _node_of_name(f"{option}.name", given["name"], verbatim)
+    if "address" in given:
+        node = _at_address(f"{option}.address", node, given["address"], verbatim)
+    node = _with_port(f"{option}.port", node, _port(option, given, "port"))
     state = given.get("state", READY)
     if state not in NODE_STATES:
         raise OptionError(f"{option}.state", f"{state!r} is not one of {', '.join(NODE_STATES)}")
     attributes = given.get("attributes", {})
     if not isinstance(attributes, Mapping):
         raise OptionError(f"{option}.attributes", f"{attributes!r} is not a dictionary")
-    return Node(name, address, state, dict(attributes))
+    return node._replace(state=state, attributes=dict(attributes), peer_port=_port(option, given, "peer_port"))
+
+
+def _at_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:
+    """Give a node its address. Other text than an endpoint, such as the path of a socket, is left to the driver."""
+    if not isinstance(address, str) or not address.strip():
+        raise OptionError(option, f"{address!r} is not an address")
+    endpoint = endpoint_in(address)
+    if not endpoint and not verbatim and (has_port(address) or address.lower().startswith(("http://", "https://"))):
+        try:
+            parse_endpoint(address)
+        except ValueError as error:
+            raise OptionError(option, f"{error}: write a host, host:port, or a URL without a path") from None
+    host, port, scheme = endpoint or Endpoint(address)
+    # Beside an address, a name such as kv:1 may be a mere label.
+    is_label = node.port is not None and has_port(node.name.rpartition("@")[2]) and not node.scheme
+    node = node._replace(address=address if verbatim else host, scheme=scheme or node.scheme, port_is_hint=is_label)
+    return _with_port(option, node, port)
+
+
+def _with_port(option: str, node: Node, port: Optional[int]) -> Node:
+    if port and node.known_port not in (None, port):
+        raise OptionError(option, f"gives port {port} to {node.name!r}, which already has port {node.port}: keep one")
+    return node._replace(port=port, port_is_hint=False) if port else node
+
+
+def _port(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
+    if key in given and port_of(given[key]) is None:
+        raise OptionError(f"{option}.{key}", "is not a number from 1 to 65535")
+    return port_of(given.get(key))
 
 
 def _key(name: str) -> str:
-    """A key that is equal for all spellings of the host after an ``@``, or of an IP address alone. Any other name is
-    its own key, since the case of its letters may matter."""
+    """Return a key that is equal for all spellings of the host after an ``@``, of an IP address, or of ``host:port``.
+
+    Any other name is its own key, since the case of its letters may matter.
+    """
     base, at, host = name.rpartition("@")
-    return f"{base}@{same_text(host)}" if at else same_address(name)
-
-
-def _host(name: str) -> str:
-    return name.partition("@")[2] or name
+    if at:
+        return f"{base}@{same_text(host)}"
+    endpoint = endpoint_in(name)
+    return f"{same_address(endpoint.host)} {endpoint.port}" if endpoint and endpoint.port else same_address(name)

@@ -73,7 +73,7 @@ class MembershipDiff:
         updated = [
             {**_as_dict(node), "previous_state": before[name].state}
             for name, node in now.items()
-            if name in before and (node.state, node.address) != (before[name].state, before[name].address)
+            if name in before and _watched(node) != _watched(before[name])
         ]
         return {key: nodes for key, nodes in (("joined", joined), ("left", left), ("updated", updated)) if nodes}
 
@@ -95,3 +95,7 @@ def _as_dict(node: Node) -> dict[str, Any]:
     """The node in an event, without its attributes: anybody who can write to the source controls those texts, and
     ansible-rulebook passes events as extra variables, which Ansible templates."""
     return {"name": node.name, "address": node.address and inert(node.address), "state": node.state}
+
+
+def _watched(node: Node) -> tuple[str, str | None, int | None]:
+    return node.state, node.address, node.known_port

@@ -15,6 +15,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import get_file_vault_secret
 from ansible.template import Templar
 
+from ...module_utils._config.topology import source_params
 from ...module_utils._model.options import Source
 from .._inventory.cluster_file import check_keys, check_name, check_one_file, check_top_level
 from .._inventory.raw_text import PLUGIN, is_cluster_file
@@ -60,7 +61,7 @@ def source_of_topology(name: Any, options: Any, templar: Templar | None = None) 
     check_name(name)
     check_keys(name, options)
     values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-    return source_from(name, templar.template(values) if templar else values)
+    return source_from(name, source_params({**options, **(templar.template(values) if templar else values)}))
 
 
 def _files(paths: Iterable[str]) -> list[str]:

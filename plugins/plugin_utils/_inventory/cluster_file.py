@@ -230,9 +230,9 @@ def host_name(topology: str, node: str) -> str:
     """The name of a node's host.
 
     A colon separates patterns for Ansible, so that a pattern could not name a host with one. The same is true of ``[``
-    and ``]``, which never occur in a node's name.
+    and ``]``, which enclose an IPv6 address before a port.
     """
-    return f"{topology}.{node.replace(':', '-')}"
+    return f"{topology}.{node.replace(':', '-').replace('[', '').replace(']', '')}"
 
 
 def filed_vars(loader: Any, path: str, name: str) -> dict[str, Any]:

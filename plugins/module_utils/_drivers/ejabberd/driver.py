@@ -15,13 +15,15 @@ from ..._model.options import DriverOptions, Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.links.joins_alone import JoinsAlone
 from ..base import Report
-from ..common.beam.driver import BEAM, BeamDriver, check_source
+from ..common.beam.driver import BEAM, BeamDriver, check_nodes, check_source
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import Opener
 from .changes import Joiner, Leaver
 from .view import EjabberdQuery
 
-OPTIONS = DriverOptions(BEAM, erlang_names=True, policy=("accept_loss",), check_source=check_source)
+OPTIONS = DriverOptions(
+    BEAM, erlang_names=True, policy=("accept_loss",), check_source=check_source, check_nodes=check_nodes
+)
 
 
 class EjabberdDriver(BeamDriver):

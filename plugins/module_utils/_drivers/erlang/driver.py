@@ -18,7 +18,7 @@ from ..._rules.links.exclusive import Exclusive
 from ..._rules.links.pairwise import Pairwise
 from ..._rules.links.transitive import Transitive
 from ..base import Report
-from ..common.beam.driver import BEAM, BeamDriver, check_source
+from ..common.beam.driver import BEAM, BeamDriver, check_nodes, check_source
 from .connector import ErlangConnector
 from .members import ErlangMembers
 from .mfa import own_mfa
@@ -37,6 +37,7 @@ OPTIONS = DriverOptions(
         "list_nodes": ["erlang", "nodes", ["connected"]],
     },
     check_source=check_source,
+    check_nodes=check_nodes,
 )
 
 

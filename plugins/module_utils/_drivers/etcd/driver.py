@@ -27,6 +27,7 @@ from .backup import Backup, save
 from .changes import add, promote, remove, transfer_leadership
 from .gateway import ANSWER, CONNECTION, Refused
 from .members import EtcdMembers
+from .ports import check_nodes
 from .replies import Listed
 
 _ID = re.compile(r"[0-9A-Fa-f]{1,16}")
@@ -60,6 +61,7 @@ OPTIONS = DriverOptions(
     },
     policy=("drain", "min_tolerance"),
     keeps_table=True,
+    check_nodes=check_nodes,
 )
 
 

@@ -11,8 +11,10 @@ from __future__ import annotations
 from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.addresses import same_text
-from ..._model.endpoints import endpoint_in, port_of
+from ..._model.endpoints import HTTP, endpoint_in, port_of
+from ..._model.errors import OptionError
 from ..._model.nodes import Node
+from ..._model.options import overridden_ports
 from .replies import Listed
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
@@ -47,6 +49,28 @@ def ports_of(node: Node, queried: int, config: Mapping[str, Any], members: Seque
     listed = {port for port in (node.port, node.peer_port) if port and port != queried}
     peer = config["peer_port"] or node.peer_port or _derived_peer_port(client, members)
     return NodePorts(client, peer, frozenset((host, port) for host in hosts for port in listed))
+
+
+def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
+    """Check the nodes of a static list against ``driver_config``, and return warnings.
+
+    :raises OptionError: an HTTP URL contradicts ``tls``, or two entries with ports lead to the same endpoint.
+    """
+    seen: dict[tuple[str, int], Node] = {}
+    for index, node in enumerate(nodes):
+        option = f"config.nodes[{index}]"
+        if node.scheme == HTTP and config["tls"] is not None:
+            raise OptionError(option, "is an http URL, but driver_config.tls is set: write https, or remove tls")
+        port = client_port_of(node, config)
+        first = seen.setdefault((same_text(host_of(node)), port), node)
+        if first is not node and (first.known_port or node.known_port):
+            overrides = config["client_port"] and first.port != node.port
+            way = "remove driver_config.client_port" if overrides else "list each member once"
+            raise OptionError(option, f"{node.name!r} and {first.name!r} are both queried on port {port}: {way}")
+    return [
+        *overridden_ports("client_port", config["client_port"], {node.name: node.known_port for node in nodes}),
+        *overridden_ports("peer_port", config["peer_port"], {node.name: node.peer_port for node in nodes}),
+    ]
 
 
 def places_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:

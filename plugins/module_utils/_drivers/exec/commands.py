@@ -14,8 +14,8 @@ from typing import Any, Mapping, Optional, Sequence, Tuple
 
 from ..._model.errors import OptionError, UnreachableError
 
-OBSERVER = ("observer", "observer_address")
-OBSERVER_AND_NODE = (*OBSERVER, "node", "node_address")
+OBSERVER = ("observer", "observer_address", "observer_port")
+OBSERVER_AND_NODE = (*OBSERVER, "node", "node_address", "node_port")
 
 _VALUE = re.compile(r"[A-Za-z0-9_:/\[][A-Za-z0-9_.:%@/\[\]-]*")
 """Names, addresses, host and port, URLs and paths. A value never looks like an option, and it is a single word even to
@@ -52,8 +52,10 @@ class Template:
             return literal
         value = values[placeholder]
         if value is None:
-            name = values[placeholder.partition("_")[0]]
-            raise UnreachableError(f"{self.option} needs {{{placeholder}}}, and discovery gives {name} no address")
+            whose, _underscore, what = placeholder.partition("_")
+            raise UnreachableError(
+                f"{self.option} needs {{{placeholder}}}, and discovery gives {values[whose]} no {what}"
+            )
         if not _VALUE.fullmatch(value):
             raise UnreachableError(f"{self.option}: {value[:60]!r} is not allowed as the value of {{{placeholder}}}")
         return literal + value

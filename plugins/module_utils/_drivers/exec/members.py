@@ -45,6 +45,7 @@ class ExecMembers:
         self._timeout: float = config["timeout"]
         self._parallel: int = config["parallel"]
         self._addresses: dict[str, Optional[str]] = {}
+        self._ports: dict[str, str] = {}
         self._unreachable: dict[str, Unreachable] = {}
         self._answered: set[str] = set()
         self._observed: frozenset[str] = frozenset()
@@ -62,6 +63,7 @@ class ExecMembers:
             self._answered = set()
             self._doubtful = frozenset()
         self._addresses.update((node.name, node.address) for node in desired)
+        self._ports.update((node.name, str(node.port)) for node in desired if node.port)
         names = frozenset(node.name for node in desired)
         most = most_undesired(len(desired))
         listings = await self._listings(names)
@@ -104,9 +106,13 @@ class ExecMembers:
 
         :raises UnreachableError: a placeholder has no value, or the command failed.
         """
-        values = {"observer": observer, "observer_address": self._address(observer)}
+        values = {
+            "observer": observer,
+            "observer_address": self._address(observer),
+            "observer_port": self._ports.get(observer),
+        }
         if node is not None:
-            values.update(node=node, node_address=self._address(node))
+            values.update(node=node, node_address=self._address(node), node_port=self._ports.get(node))
         return await process.run(template.label, template.fill(values), self._timeout)
 
     async def run_each(

@@ -18,7 +18,7 @@ from ..._model.plan import Stage
 from ..._rules.tables.holds_data import HoldsData
 from ..base import Report
 from ..common.atomic import changed
-from ..common.beam.driver import BEAM, BeamDriver, check_source
+from ..common.beam.driver import BEAM, BeamDriver, check_nodes, check_source
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import Opener
 from .changes import Changes
@@ -31,6 +31,7 @@ OPTIONS = DriverOptions(
     policy=("accept_loss", "drain", "min_tolerance", "silent_is_dead"),
     keeps_table=True,
     check_source=check_source,
+    check_nodes=check_nodes,
 )
 
 

@@ -12,7 +12,6 @@ from __future__ import annotations
 import contextlib
 import ipaddress
 import itertools
-import re
 import socket
 import time
 import traceback
@@ -20,6 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping, Sequence
 
+from ..._model.endpoints import Endpoint, endpoint_in
 from ..._model.errors import DiscoveryError, MissingLibraryError, OptionError
 
 if TYPE_CHECKING:
@@ -28,7 +28,6 @@ if TYPE_CHECKING:
 
 RESOLV_CONF = Path("/etc/resolv.conf")
 _MAX_BYTES = 65536
-_WITH_PORT = re.compile(r"(?:\[(?P<v6>[^\]]+)\]|(?P<v4>[^:\[\]]+)):(?P<port>[0-9]{1,5})")
 _RESEND_AFTER = 1.0
 _UDP_PAYLOAD = 1232
 """The size that passes every common path unfragmented (DNS flag day 2020)."""
@@ -105,9 +104,8 @@ def _read_resolv_conf(*keywords: str) -> list[list[str]]:
 
 
 def _parse_nameserver(option: str, entry: str, default_port: int) -> Nameserver:
-    with_port = _WITH_PORT.fullmatch(entry)
-    address = (with_port["v6"] or with_port["v4"]) if with_port else entry
-    port = int(with_port["port"]) if with_port else default_port
+    address, given, scheme = endpoint_in(entry) or Endpoint("")
+    port = 0 if scheme else given or default_port
     try:
         # Before Python 3.9, ipaddress rejects the zone of a link-local address.
         ipaddress.ip_address(address.partition("%")[0])

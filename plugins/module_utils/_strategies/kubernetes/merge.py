@@ -137,7 +137,11 @@ def _of_one_instance(endpoints: Sequence[Endpoint], whole: PageContent) -> Seque
 def _of_one_address(endpoints: Sequence[Endpoint]) -> Endpoint:
     # The name is chosen before the state, so that a pod keeps its name when it becomes ready.
     name = min(endpoint.node.name for endpoint in endpoints)
-    return _best([endpoint for endpoint in endpoints if endpoint.node.name == name])
+    best = _best([endpoint for endpoint in endpoints if endpoint.node.name == name])
+    # Each Service of a pod has its own ports.
+    ports = {(endpoint.node.port, endpoint.node.port_is_hint) for endpoint in endpoints if endpoint.node.port}
+    port, is_hint = ports.pop() if len(ports) == 1 else (None, False)
+    return best._replace(node=best.node._replace(port=port, port_is_hint=is_hint))
 
 
 def _of_one_name(endpoints: Sequence[Endpoint], whole: PageContent) -> Endpoint:

@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Callable, Iterable, Mapping, Optional
 
 from ..._model.addresses import canonical
+from ..._model.endpoints import port_of
 from ..._model.errors import OptionError
 from ..._model.names import check_name, is_basename
 from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
@@ -35,7 +36,8 @@ class Unnamed(Exception):
 @dataclass(frozen=True)
 class Naming:
     """How nodes are named, as in libcluster. ``service_name``: None for the object's own. ``selects``: the topology
-    selects its Services. ``label``: the label with the basename. ``lack``: the problem if that label is missing."""
+    selects its Services. ``label``: the label with the basename. ``lack``: the problem if that label is missing.
+    ``port_name``: the port of the nodes."""
 
     basename: Optional[str]
     mode: str
@@ -44,6 +46,7 @@ class Naming:
     selects: bool = False
     label: Optional[str] = None
     lack: Optional[str] = None
+    port_name: Optional[str] = None
 
     def of(self, labels: Mapping[str, Any]) -> Naming:
         """The naming for an object with these labels."""
@@ -54,6 +57,18 @@ class Naming:
             return replace(self, basename=value)
         what = f"is {value!r}, which is not a basename" if value else "is missing"
         return replace(self, lack=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
+
+    def port_in(self, ports: Any, key: str = "port") -> Optional[int]:
+        """Return the TCP port with the configured name, or without one the only TCP port. ``key`` holds the number."""
+        if not isinstance(ports, list):
+            return None
+        found = {
+            port_of(port.get(key))
+            for port in ports
+            if isinstance(port, dict) and port.get("protocol") in (None, "TCP")
+            if not self.port_name or port.get("name") == self.port_name
+        }
+        return found.pop() if len(found) == 1 else None
 
     @property
     def needs_ip(self) -> bool:
@@ -138,10 +153,18 @@ def _read_pod(pod: Any, naming: Naming, batch: PageContent) -> None:
         "labels": labels,
         "annotations": metadata.get("annotations") or {},
     }
+    port = naming.port_in(_container_ports(spec), "containerPort")
     if ip:
-        _add(batch, naming.of(labels), ip, attributes, metadata)
+        _add(batch, naming.of(labels), ip, attributes, metadata, port)
     else:
-        _add_at(batch, naming.of(labels), "", attributes, metadata)
+        _add_at(batch, naming.of(labels), "", attributes, metadata, port)
+
+
+def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
+    try:
+        return [port for container in spec.get("containers") or () for port in container.get("ports") or ()]
+    except MALFORMED:
+        return []
 
 
 def _read_slice(slice_: Any, naming: Naming, batch: PageContent) -> None:
@@ -158,6 +181,7 @@ def _read_slice(slice_: Any, naming: Naming, batch: PageContent) -> None:
             batch.names.append(Names((namespace, own_service), naming.selects, where(slice_)))
         return
     naming, service = naming.of(labels), own_service or naming.service_name
+    port = naming.port_in(slice_.get("ports"))
     for endpoint in endpoints:
         try:
             conditions = endpoint.get("conditions") or {}
@@ -181,7 +205,7 @@ def _read_slice(slice_: Any, naming: Naming, batch: PageContent) -> None:
                 "terminating": conditions.get("terminating") is True,
             }
             # The API asks its readers to use the first address only.
-            _add(batch, naming, endpoint["addresses"][0], attributes, target)
+            _add(batch, naming, endpoint["addresses"][0], attributes, target, port)
         except MALFORMED:
             batch.problem("an endpoint is malformed", where(slice_))
 
@@ -199,6 +223,7 @@ def _read_endpoints(endpoints: Any, naming: Naming, batch: PageContent) -> None:
             except MALFORMED:
                 batch.problem("a subset is malformed", where(endpoints))
                 continue
+            port = naming.port_in(subset.get("ports"))
             for address in addresses:
                 try:
                     target = address.get("targetRef") or _NOTHING
@@ -215,7 +240,7 @@ def _read_endpoints(endpoints: Any, naming: Naming, batch: PageContent) -> None:
                         "serving": ready,
                         "terminating": False,
                     }
-                    _add(batch, naming, address["ip"], attributes, target)
+                    _add(batch, naming, address["ip"], attributes, target, port)
                 except MALFORMED:
                     batch.problem("an address is malformed", where(endpoints))
 
@@ -237,7 +262,14 @@ def _note_service(batch: PageContent, namespace: str, name: str, has_addresses: 
     batch.services[service] = has_addresses or batch.services.get(service, False)
 
 
-def _add(batch: PageContent, naming: Naming, ip: Any, attributes: dict[str, Any], target: Mapping[str, Any]) -> None:
+def _add(
+    batch: PageContent,
+    naming: Naming,
+    ip: Any,
+    attributes: dict[str, Any],
+    target: Mapping[str, Any],
+    port: Optional[int],
+) -> None:
     """
     :param ip: as it is in the payload.
     :param target: see :func:`_add_at`.
@@ -247,11 +279,16 @@ def _add(batch: PageContent, naming: Naming, ip: Any, attributes: dict[str, Any]
         place = f"{attributes['namespace']}/{attributes['pod_name'] or ip}"[:200]
         batch.problem("the address is not an IP address", place)
         return
-    _add_at(batch, naming, address, attributes, target)
+    _add_at(batch, naming, address, attributes, target, port)
 
 
 def _add_at(
-    batch: PageContent, naming: Naming, address: str, attributes: dict[str, Any], target: Mapping[str, Any]
+    batch: PageContent,
+    naming: Naming,
+    address: str,
+    attributes: dict[str, Any],
+    target: Mapping[str, Any],
+    port: Optional[int],
 ) -> None:
     """
     :param address: empty for a pod that has none yet.
@@ -269,7 +306,8 @@ def _add_at(
         batch.nameless.append(Nameless(instance, (namespace, address), str(error), place))
         return
     state = TERMINATING if attributes["terminating"] else READY if attributes["ready"] else NOT_READY
-    batch.endpoints.append(Endpoint(instance, Node(name, address or None, state, attributes)))
+    is_hint = port is not None and not naming.port_name
+    batch.endpoints.append(Endpoint(instance, Node(name, address or None, state, attributes, port, is_hint)))
 
 
 def _check_capacity(metadata: Mapping[str, Any], batch: PageContent) -> None:

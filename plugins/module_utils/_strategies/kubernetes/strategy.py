@@ -67,6 +67,7 @@ OPTIONS = StrategyOptions(
         "node_basename": basename(),
         "node_basename_label": Option(check=_check_label_key),
         "page_size": count(500),
+        "port_name": Option(),
         "selector": Option(),
         "service_name": Option(),
         "timeout": seconds(10.0),
@@ -121,6 +122,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         raise DiscoveryError("; ".join(failures))
     nodes, problems = merge(batches)
     reasons = [*failures, *problems]
+    lacking = [node.name for node in nodes if not node.port] if config.get("port_name") else []
+    if lacking:
+        more = f" and {len(lacking) - 1} more" if len(lacking) > 1 else ""
+        reasons.append(f"config.port_name: no single TCP port is named {config['port_name']!r}: {lacking[0]}{more}")
     if reasons:
         return Discovery.partial(nodes, reasons)
     found = Discovery.complete(nodes)
@@ -150,7 +155,9 @@ def _naming(config: Mapping[str, Any]) -> Naming:
     service = config["service_name"]
     selects = bool(service or config["selector"])
     basename, label = config["node_basename"], config["node_basename_label"]
-    return Naming(basename, config["mode"], config["cluster_domain"], service, selects, label)
+    return Naming(
+        basename, config["mode"], config["cluster_domain"], service, selects, label, port_name=config.get("port_name")
+    )
 
 
 def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:

@@ -47,6 +47,7 @@ class BeamMembers:
         self._opener = opener
         self._query_for = query_for
         self._query = query_for(frozenset())
+        self._desired: dict[str, Node] = {}
         self._connections: dict[str, NodeConnection] = {}
         self._unreachable: dict[str, Unreachable] = {}
 
@@ -60,7 +61,8 @@ class BeamMembers:
         if retry_unreachable:
             self._unreachable = {}
             self._opener.transport.renew()
-        names = frozenset(node.name for node in desired)
+        self._desired = {node.name: node for node in desired}
+        names = frozenset(self._desired)
         views = await self.views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
         undesired = sorted(name for name in listed if in_scope(name))
@@ -88,7 +90,7 @@ class BeamMembers:
 
         :raises UnreachableError: the node returned no view.
         """
-        return await self._read_view(node, asyncio.Semaphore(1))
+        return await self._read_view(self._desired.get(node.name, node), asyncio.Semaphore(1))
 
     async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
         """Make one call on a connected member.

@@ -7,13 +7,13 @@ fail."""
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Mapping, Sequence
+from typing import Any, Mapping, Optional, Sequence
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
-from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected
+from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected, EpmdUnreachable
 from ...._io.secrets import may_be_misread, spellings_of
-from ...._model.errors import PortForwardError
+from ...._model.errors import PortForwardError, UnreachableError
 from ...._model.nodes import Node
 from ...._model.options import Topology
 from ...base import Phase
@@ -57,7 +57,7 @@ class Opener:
     async def look_up(self, nodes: Sequence[Node]) -> None:
         """Look up the ports of nodes that are about to be opened, with one query for each shared epmd."""
         if not self._config["port"]:
-            await self.transport.look_up(nodes, self._config["epmd_port"])
+            await self.transport.look_up([node for node in nodes if not node.known_port], self._config["epmd_port"])
 
     async def open(self, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
         """Connect to a node, trying each spelling of the cookie.
@@ -77,10 +77,28 @@ class Opener:
             raise
 
     async def _open_with(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
+        """Connect to a node on its known port, or else through epmd, or else on the port that its source reports."""
+        try:
+            return await self._open_at(self._config["port"] or node.known_port, cookie, node, calls)
+        except EpmdUnreachable as no_epmd:
+            # After a timeout of epmd, a second attempt would cost a second timeout.
+            if not node.port or not no_epmd.hopeless:
+                raise
+            try:
+                return await self._open_at(node.port, cookie, node, calls)
+            except CookieRejected:
+                raise
+            except UnreachableError:
+                # The port may serve another protocol, so its failure proves nothing about the node.
+                raise no_epmd from None
+
+    async def _open_at(
+        self, port: Optional[int], cookie: str, node: Node, calls: Sequence[RemoteCall]
+    ) -> NodeConnection:
         return await self.transport.open(
             node,
             cookie=cookie,
-            port=self._config["port"],
+            port=port,
             epmd_port=self._config["epmd_port"],
             own_name=self._config["node_name"],
             first=calls,

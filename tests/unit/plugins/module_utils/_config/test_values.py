@@ -134,8 +134,8 @@ def test_scope_is_not_split_at_a_blank():
 @pytest.mark.parametrize(
     ("driver", "node", "fact"),
     [
-        ("erlang", "app@10.0.0.3:4371", "has a port.*driver_config.port"),
-        ("rabbitmq", {"name": "app@mq3:25672"}, "has a port"),
+        ("erlang", "app@10.0.0.300:4371", "not a valid IP address"),
+        ("rabbitmq", {"name": "app@mq3", "peer_port": 25672}, "no peer_port"),
         ("etcd", "10.0.0.300", "not a valid IP address"),
         *(("erlang", f"app@{host}", "not a valid") for host in ("10.0.0.3.", "10.0.0.300", "10.0.3", "a..b", "a:b")),
         ("erlang", " ", "is empty"),
@@ -157,7 +157,7 @@ def test_unusual_valid_name_is_accepted(name):
         "app@",
         "@host",
         "a@b@c",
-        "app@10.0.0.3:4371",
+        "https://kv1:2379/v3",
         "10.0.0.0/24",
         "app@10.0.0.[3",
         "'app@h'",

@@ -24,8 +24,16 @@ def test_each_target_is_a_node_and_the_rest_its_attributes() -> None:
                 "app@a.test",
                 "10.0.0.1",
                 attributes={"port": 4370, "priority": 0, "weight": 10, "addresses": ["10.0.0.1", "fd00::1"]},
+                port=4370,
+                port_is_hint=True,
             ),
-            Node("app@b.test", "b.test", attributes={"port": 4369, "priority": 1, "weight": 50}),
+            Node(
+                "app@b.test",
+                "b.test",
+                attributes={"port": 4369, "priority": 1, "weight": 50},
+                port=4369,
+                port_is_hint=True,
+            ),
         ],
         [],
     )
@@ -74,7 +82,7 @@ def test_targets_that_differ_in_case_only_are_one() -> None:
     """D2, RFC 4343: in the spelling that hosts usually have."""
     given = answer("0 0 1 A.Test.", "0 0 1 a.test.", "9 0 1 a.TEST.", addresses={"a.test.": ["10.0.0.1"]})
     assert dns_srv.nodes_of("app", given) == (
-        [Node("app@a.test", "10.0.0.1", attributes={"port": 1, "priority": 0, "weight": 0})],
+        [Node("app@a.test", "10.0.0.1", attributes={"port": 1, "priority": 0, "weight": 0}, port=1, port_is_hint=True)],
         [],
     )
     nodes, _left_out = dns_srv.nodes_of("app", answer("0 0 1 A.Test."))

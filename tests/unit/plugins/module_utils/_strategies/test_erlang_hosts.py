@@ -161,9 +161,9 @@ def test_each_name_on_each_host_is_a_node() -> None:
     found = discovery_of({"a.test": [("web", 4002), ("app", 4001)], "b.test": [], "c.test": [("app", 4003)]})
     assert found.status == COMPLETE
     assert found.nodes == (
-        Node("app@a.test", "a.test", attributes={"port": 4001}),
-        Node("web@a.test", "a.test", attributes={"port": 4002}),
-        Node("app@c.test", "c.test", attributes={"port": 4003}),
+        Node("app@a.test", "a.test", attributes={"port": 4001}, port=4001, port_is_hint=True),
+        Node("web@a.test", "a.test", attributes={"port": 4002}, port=4002, port_is_hint=True),
+        Node("app@c.test", "c.test", attributes={"port": 4003}, port=4003, port_is_hint=True),
     )
 
 

@@ -26,6 +26,7 @@ def specs(entries: Sequence[str] | None, attempt: int = 0) -> list[str]:
     [
         ("10.0.0.53", "10.0.0.53:53"),
         ("10.0.0.53:5353", "10.0.0.53:5353"),
+        ("[fd00::53]", "[fd00::53]:53"),
         ("fd00::53", "[fd00::53]:53"),
         ("[fd00::53]:5353", "[fd00::53]:5353"),
         ("fe80::1%eth0", "[fe80::1%eth0]:53"),
@@ -37,7 +38,17 @@ def test_an_entry_is_an_address_and_may_have_a_port(entry: str, spec: str) -> No
 
 @pytest.mark.parametrize(
     "entry",
-    ["", "ns.example.test", "10.0.0", "10.0.0.53:0", "10.0.0.53:65536", "10.0.0.53:", "[fd00::53]", "fd00::53:x", " "],
+    [
+        "",
+        "ns.example.test",
+        "10.0.0",
+        "10.0.0.53:0",
+        "10.0.0.53:65536",
+        "10.0.0.53:",
+        "http://10.0.0.53",
+        "fd00::53:x",
+        " ",
+    ],
 )
 def test_anything_else_is_an_error_that_says_where(entry: str) -> None:
     with pytest.raises(OptionError) as error:

@@ -65,7 +65,11 @@ def test_an_empty_list_is_complete() -> None:
         ([{}], "config.nodes[0].name", "is required"),
         ([{"name": None}], "config.nodes[0].name", "is required"),
         ([{"name": "a b"}], "config.nodes[0].name", "'a b' is not a name: "),
-        ([{"name": "app@a", "adress": "b"}], "config.nodes[0].adress", "its keys: name, address, state, attributes"),
+        (
+            [{"name": "app@a", "adress": "b"}],
+            "config.nodes[0].adress",
+            "its keys: name, address, port, peer_port, state, attributes",
+        ),
         ([{"name": "app@a", "address": " "}], "config.nodes[0].address", "' ' is not an address"),
         ([{"name": "app@a", "address": 7}], "config.nodes[0].address", "7 is not an address"),
         ([{"name": "app@a", "state": "gone"}], "config.nodes[0].state", "'gone' is not one of ready, not_ready"),
