@@ -12,7 +12,6 @@ from contextlib import ExitStack, contextmanager
 import dns.message
 import pytest
 from ansible.module_utils.common.validation import check_type_list
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.faults.scene import Row, Scene, options
 from tests.harness.dns.faults import FaultyNameserver, faulty_nameserver, records
@@ -196,10 +195,9 @@ def test_a_listed_name_with_a_port(rows: list[Row]) -> None:
     with members(rows, 5) as five:
         five.group = "input"
         *others, last = five.nodes
-        with five.fault("a listed name with a port", rounds=0):
+        with five.fault("a listed name with a port"):
             want(five, [*(node.name for node in others), f"{last.name}:{last.port}"])
-            with pytest.raises(OptionError, match="has a port"):
-                five.run()
+            assert five.run()["verdict"] == "whole"
 
 
 @pytest.mark.parametrize(

@@ -37,7 +37,7 @@ OWN = ["lists", "delete", []]
         # Of the chosen strategy and driver alone, not of all of them
         (
             {"strategy": "static", "config": {"nodez": TEMPLATE}},
-            "config.nodez: is not an option of 'static' (its options: nodes); did you mean config.nodes?",
+            "config.nodez: is not an option of 'static' (its options: nodes, verbatim); did you mean config.nodes?",
         ),
         ({"strategy": "static", "config": {"nodes": [], "query": "x"}}, "config.query: is not an option of 'static'"),
         ({**STATIC, "driver_config": {"cokie": TEMPLATE}}, "; did you mean driver_config.cookie?"),

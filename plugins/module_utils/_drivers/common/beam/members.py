@@ -48,6 +48,7 @@ class BeamMembers:
         self._query_for = query_for
         self._query = query_for(frozenset())
         self._desired: dict[str, Node] = {}
+        self._common_port: Optional[int] = None
         self._connections: dict[str, NodeConnection] = {}
         self._unreachable: dict[str, Unreachable] = {}
 
@@ -62,6 +63,8 @@ class BeamMembers:
             self._unreachable = {}
             self._opener.transport.renew()
         self._desired = {node.name: node for node in desired}
+        ports = {node.port for node in desired}
+        self._common_port = ports.pop() if len(ports) == 1 else None
         names = frozenset(self._desired)
         views = await self.views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
@@ -90,7 +93,7 @@ class BeamMembers:
 
         :raises UnreachableError: the node returned no view.
         """
-        return await self._read_view(self._desired.get(node.name, node), asyncio.Semaphore(1))
+        return await self._read_view(node, asyncio.Semaphore(1))
 
     async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
         """Make one call on a connected member.
@@ -144,6 +147,12 @@ class BeamMembers:
             answers = await connection.first_answers(self._timeout)
         return await query.view(connection, answers)
 
+    def _located(self, node: Node) -> Node:
+        """Complete a node that has only a name. An undesired member probably has the port that all others have."""
+        if node.address or node.port:
+            return node
+        return self._desired.get(node.name) or node._replace(port=self._common_port, port_is_hint=True)
+
     async def _open(self, node: Node, calls: Sequence[RemoteCall], slots: asyncio.Semaphore) -> NodeConnection:
         await slots.acquire()
 
@@ -154,7 +163,7 @@ class BeamMembers:
 
         timer = asyncio.get_running_loop().call_later(_SLOW_START, release)
         try:
-            return await self._opener.open(node, calls)
+            return await self._opener.open(self._located(node), calls)
         except UnreachableError as error:
             error.phase = error.phase or HANDSHAKE
             raise

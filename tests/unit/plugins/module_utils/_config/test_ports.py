@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.commo
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming, parse
 
-from tests.harness.kubernetes.objects import address, endpoint, endpoint_slice, endpoints, pod
+from tests.harness.kubernetes.objects import endpoint, endpoint_slice, pod
 
 
 def topology(nodes: Any, driver: str = "etcd", **options: Any) -> Topology:
@@ -158,9 +158,15 @@ def test_kubernetes_port_is_known_only_by_its_name(
 ) -> None:
     containers = [{"ports": [{**port, "containerPort": port["port"]}]} for port in ports]
     item = {
-        "endpoint_slices": {**endpoint_slice("a", [endpoint("10.0.0.1")]), "ports": ports},
-        "endpoints": {**endpoints("a", []), "subsets": [{"addresses": [address("10.0.0.1")], "ports": ports}]},
-        "pods": {**pod("a", "10.0.0.1"), "spec": {"containers": containers}},
+        "endpoint_slices": {
+            **endpoint_slice("a", [endpoint("10.0.0.1", namespace="n")], namespace="n"),
+            "ports": ports,
+        },
+        "endpoints": {
+            "metadata": {"name": "a", "namespace": "n"},
+            "subsets": [{"addresses": [{"ip": "10.0.0.1"}], "ports": ports}],
+        },
+        "pods": {**pod("a", "10.0.0.1", namespace="n"), "spec": {"containers": containers}},
     }[lookup]
     (node,), problems = merge([parse(lookup, [item], Naming("app", "ip", "local", None, port_name=port_name))])
     assert ((node.port, node.port_is_hint), problems) == (expected, [])
@@ -168,7 +174,10 @@ def test_kubernetes_port_is_known_only_by_its_name(
 
 @pytest.mark.parametrize(("port_name", "port"), [("dist", 9100), (None, None)])
 def test_pod_in_two_services_has_the_ports_of_both(port_name: str | None, port: int | None) -> None:
-    slices = [{**endpoint_slice(str(one["name"]), [endpoint("10.0.0.1")]), "ports": [one]} for one in (HTTP, DIST)]
+    slices = [
+        {**endpoint_slice(str(one["name"]), [endpoint("10.0.0.1", namespace="n")], namespace="n"), "ports": [one]}
+        for one in (HTTP, DIST)
+    ]
     for items in (slices, slices[::-1]):
         (node,), _problems = merge([parse("endpoint_slices", items, Naming("a", "ip", "b", None, port_name=port_name))])
         assert node.port == port
