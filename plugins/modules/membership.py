@@ -469,7 +469,8 @@ steps:
       progress: ""
 refused:
   description: Actions that are necessary and were not allowed, each with the reason in one word. The guide
-    R(Messages,ansible_collections.selfheal.cluster.docsite.messages) explains each word, and a warning has the details.
+    R(Messages,ansible_collections.selfheal.cluster.docsite.messages) explains each word, and RV(refusal_causes) has
+    the details.
     For C(operation) see RV(steps[].operation).
   returned: always
   type: list

@@ -142,7 +142,8 @@ def test_an_empty_list_is_said_and_is_no_whole_cluster(ansible: Ansible, tmp_pat
     assert (result["changed"], result["converged"], result["status"]) == (False, False, "complete")
     assert "the discovery is complete and empty" in result["reasons"][0]
     assert run.of("web", MEMBERSHIP)["converged"]
-    assert "[WARNING]: topology 'chat': the discovery is complete and empty" in run.text
+    assert run.text.count("the discovery is complete and empty") == 1
+    assert "  chat: the discovery is complete and empty" in run.stdout
 
 
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS, "selfheal.cluster.check"])
