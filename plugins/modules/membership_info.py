@@ -246,7 +246,7 @@ table:
           description: By how many entries of the Raft log it is behind the leader (etcd).
           type: int
         holds:
-          description: How many C(queues) and C(streams) have a replica on it (RabbitMQ).
+          description: How many C(queues) and C(streams) have a replica on it (running members of RabbitMQ).
           type: dict
         db_size:
           description: The size of its database in bytes (etcd).

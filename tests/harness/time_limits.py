@@ -20,10 +20,10 @@ _LIMITS = {
     "ejabberd.changes": ("_JOINED", "_OFF"),
     "erlang.connector": ("_ALONE",),
     "erlang.pruner": ("_STEADY", "_ALONE"),
-    "etcd.changes": ("_UNHEALTHY_TIMEOUT",),
     "etcd.members": ("_COMMIT",),
     "exec.changes": ("_LISTED", "_OUT"),
-    "rabbitmq.changes": ("_AGREE",),
+    "rabbitmq.changes": ("_REPLICAS",),
+    "table_driver": ("_AGREE", "_RETRY"),
 }
 
 

@@ -35,9 +35,22 @@ class NoEtcd(HttpService):
         handler.answer(200, b"<html>welcome</html>", "text/html")
 
 
+def _operations(entries: Sequence[dict[str, Any]]) -> list[str]:
+    return [entry["operation"] for entry in entries if entry["operation"]]
+
+
 def test_a_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
     with etcds(3) as members:
-        assert heal(members)["verdict"] == "whole"
+        healthy = heal(members)
+        assert healthy["verdict"] == "whole"
+        shown = {member["display_name"]: member for member in healthy["table"]["members"]}
+        for member in members:
+            own, status = shown[member.name], member.call("maintenance/status")
+            assert own["role"] == ("leader" if member.leads() else "voter")
+            assert (own["version"], own["endpoint"]) == (status["version"], f"http://{member.address}:2379")
+            assert 0 < own["raft_term"] <= int(status["raftTerm"])
+            assert 0 <= own["lag"] < own["raft_index"] <= int(status["raftIndex"])
+            assert own["db_size"] >= 4096
         *staying, dead = members
         dead.kill()
         newcomer = members.newcomer()
@@ -49,6 +62,9 @@ def test_a_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
         result = heal(wanted)
         assert predicted["pruned"] == result["pruned"]
         assert (result["verdict"], refusals(result)) == ("changing", {newcomer.name: "awaiting_start"})
+        assert _operations(predicted["steps"]) == _operations(result["steps"]) == ["remove", "add_learner"]
+        assert _operations(result["refused"]) == ["promote"]
+        assert _operations(result["events"]) == ["add_learner", "remove"]
         assert f"--initial-advertise-peer-urls {newcomer.peer_url}" in " ".join(result["warnings"])
 
         newcomer.start(joins=staying)
@@ -56,6 +72,7 @@ def test_a_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
         result = heal(wanted)
         assert [link["node"] for link in result["connected"]] == [newcomer.name]
         assert [event["event"] for event in result["events"]][0] == "joined"
+        assert _operations(result["steps"]) == _operations(result["events"]) == ["promote"]
         assert result["verdict"] == "whole", result["warnings"]
         assert heal(wanted)["changed"] is False
 
@@ -92,6 +109,26 @@ def test_nobody_new_is_added_while_a_member_that_stays_is_dead() -> None:
         result = heal([*members, newcomer])
         assert (result["changed"], refusals(result)) == (False, {newcomer.name: "changing"})
         assert f"{members[2].name} has a vote and gives no answer" in " ".join(result["warnings"])
+
+
+def test_a_frozen_member_is_queried_once_in_a_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The run observes several times, since it also removes a dead member."""
+    real, hosts = gateway.Gateway.call, []
+
+    async def call(self: gateway.Gateway, what: str, seconds: float, **content: Any) -> Any:
+        hosts.append(self.host)
+        return await real(self, what, seconds, **content)
+
+    with etcds(5) as members:
+        frozen, dead, *_others = (member for member in members if not member.leads())
+        members[0].wait_for_changes()
+        frozen.freeze()
+        dead.kill()
+        monkeypatch.setattr(gateway.Gateway, "call", call)
+        result = heal([member for member in members if member is not dead])
+        assert [link["node"] for link in result["pruned"]] == [dead.name], result["warnings"]
+        assert frozen.name in result["unreachable_nodes"]
+        assert hosts.count(frozen.address) == 1 < hosts.count(dead.address)
 
 
 def test_two_dead_of_five_go_one_after_the_other() -> None:

@@ -21,6 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Outcome
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation
 
 from tests.harness.amqp import Publisher, client, connecting
 from tests.harness.erlang.rabbitmq import Rabbits, cluster, without_disk
@@ -68,6 +69,20 @@ def test_three_fresh_nodes_become_one_cluster_and_a_dead_one_is_replaced(rabbits
         assert result["verdict"] == "whole", result["warnings"]
         everyone = {node.name for node in three}
         assert all(node.members() == everyone for node in three)
+        assert {(step["operation"], step["state"]) for step in result["steps"]} == {("join", "done")}
+        with client(three[1].address) as shop:
+            shop.declare("orders", "quorum")
+            shop.declare("log", "stream")
+            shop.declare("mail", "classic")
+            shown = heal(three, tmp_path)["table"]["members"]
+        assert {member["name"]: member["holds"] for member in shown} == {
+            node.name: {"queues": 2 if node is three[1] else 1, "streams": 1} for node in three
+        }
+        version = three[0].eval("{text, rabbit_misc:version()}")
+        assert {(member["role"], member["version"]) for member in shown} == {("member", version)}
+        three[0].eval(
+            '[rabbit_amqqueue:delete(Queue, false, false, <<"test">>) || Queue <- rabbit_amqqueue:list()], ok'
+        )
         three[0].eval("rabbit_alarm:set_alarm({{resource_limit, disk, node()}, []})")
         result = heal(three, tmp_path)
         assert (result["changed"], result["verdict"]) == (False, "whole")
@@ -200,7 +215,7 @@ def test_a_member_that_cannot_leave_after_all_serves_its_clients_again(rabbits: 
             with client(leaving.address) as shop:
                 shop.declare("late")
             outcomes: list[Outcome] = []
-            stage = (Action(PRUNE, leaving.name, "not_desired", staying[0].name),)
+            stage = (Action(PRUNE, leaving.name, "not_desired", staying[0].name, operation=Operation.FORGET),)
             await driver.perform(stage, desired, lambda _action, outcome: outcomes.append(outcome))
             await driver.close()
             assert leaving.name in seen.views

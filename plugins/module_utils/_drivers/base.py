@@ -75,6 +75,9 @@ class Driver:
         """The rules for joining and leaving. A driver sets ``_rules``, or derives them from its last observation."""
         return self._rules
 
+    def start_run(self) -> None:
+        """Forget what holds for one run only. A loop calls this before each of its runs."""
+
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Read the views of the desired nodes, and of the in-scope peers that they list. A view that could not be read
         is never an empty one: its node is in ``unreachable``, with the reason."""

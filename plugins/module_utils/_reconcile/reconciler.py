@@ -83,6 +83,7 @@ class Reconciler:
         self._nodes: Sequence[Node] = ()  # to observe: those of the last discovery that was not empty
 
     async def inspect(self) -> None:
+        self.driver.start_run()
         try:
             await self._reconcile(Mode.INSPECT)
         finally:
@@ -92,6 +93,7 @@ class Reconciler:
             self._report_state()
 
     async def converge(self, check_mode: bool, max_rounds: int) -> None:
+        self.driver.start_run()
         try:
             for number in range(1, max_rounds + 1):
                 log.debug("round %d of at most %d", number, max_rounds)

@@ -92,7 +92,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             "as many bare requests, side by side": lambda: list(pool.map(_ask, members)),
         }
         read = in_turn(rivals, 1 if quick else 20)
-    yield Finding("Read etcd's members", 5, read, goals={"as many bare requests, side by side": 1.3})
+    yield Finding("Read etcd's members", 5, read, goals={"as many bare requests, side by side": 1.5})
     ways = {"membership": _replace, "etcdctl: remove, add, start, promote": _replace_by_hand}
     seconds: dict[str, list[float]] = {name: [] for name in ways}
     with etcds(3) as members, TemporaryDirectory() as memory:

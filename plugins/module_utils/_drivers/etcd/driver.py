@@ -6,37 +6,32 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import re
-from functools import partial
-from typing import Callable, Optional, Sequence
+from typing import Optional, Sequence, Union
 
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
-from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, count, port, seconds
-from ..._model.outcomes import Failed, Outcome, Pending
-from ..._model.plan import PRUNE, Action, Stage
+from ..._model.outcomes import Failed, Outcome, Pending, Unknown
+from ..._model.plan import Stage
+from ..._model.reasons import Operation
 from ..._rules.tables.voting import Table
-from ..base import Driver, Phase, Report
-from ..common.atomic import changed
-from ..common.polling import settled
+from ..base import Phase, Report
+from ..common.member_lists import Member, NodePorts
 from ..common.tls_config import TLS
+from ..table_driver import Retry, Step, TableDriver
 from .backup import Backup, save
-from .changes import add, promote, remove, transfer_leadership
+from .changes import add, classify, promote, remove, transfer_leadership
 from .gateway import ANSWER, CONNECTION, Refused
-from .members import EtcdMembers
+from .members import EtcdMembers, Place
 from .ports import check_nodes
-from .replies import Listed
+from .table_builder import MemberStatus, Snapshot, annotated
 
 _ID = re.compile(r"[0-9A-Fa-f]{1,16}")
-_POLL = 0.5
 _SNAPSHOT_MAX_AGE = 600.0
 """Seconds for which a snapshot is recent enough. The changes of one run come close together, those of a loop may
 not."""
-_ELECTION = 8.0
-"""Seconds for the election of a leader; one takes 1 to 2 with etcd's defaults."""
 
 
 def _check_ids(option: str, value: Sequence[str]) -> None:
@@ -65,54 +60,67 @@ OPTIONS = DriverOptions(
 )
 
 
-class EtcdDriver(Driver):
+class EtcdDriver(TableDriver[MemberStatus]):
+    system = "etcd"
     phases = (
         Phase(CONNECTION, "look whether etcd runs there, and listens on that port", "etcd.rst"),
         Phase(ANSWER, "look at the log of etcd there", "etcd.rst"),
     )
 
     def __init__(self, topology: Topology) -> None:
-        self._members = EtcdMembers(topology)
-        policy = topology.policy
-        self._rules = Table(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
-        self._table: Optional[MemberTable] = None
+        policy, config = topology.policy, topology.driver_config
+        rules = Table(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
+        super().__init__(rules, config["timeout"], {number.strip().lower() for number in config["lost"] or ()})
+        self._etcd = EtcdMembers(topology)
         self._topology = topology.name
-        config = topology.driver_config
         folder = config["backup"]
         self._backup = Backup(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
         self._saved_at: Optional[float] = None
         self.preparation = f"save a snapshot in {folder}" if folder else ""
 
-    async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Observe the members, and wait for an election if they have a quorum but no leader."""
-        now = asyncio.get_running_loop().time
-        deadline = now() + _ELECTION
-        while True:
-            observation = await self._members.observe(desired)
-            self._table = table = observation.member_table
-            if not table or table.leader or table.tolerance < 0 or now() > deadline:
-                return observation
-            await asyncio.sleep(_POLL)
+    async def read_member(self, node: Node) -> MemberStatus:
+        return await self._etcd.read(node)
 
-    async def settle(
-        self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
-    ) -> Observation:
-        return await settled(lambda: self.observe(desired, in_scope), done, _POLL)
+    async def apply(self, step: Step) -> Outcome:
+        if not step.member:
+            return await add(self._etcd, step)
+        if step.action.operation == Operation.PROMOTE:
+            return await promote(self._etcd, step, step.member)
+        if self.table and self.table.leader == step.action.node:
+            await transfer_leadership(self._etcd, step, self.table.by_name[str(step.action.observer)].id)
+        return await remove(self._etcd, step, step.member)
+
+    def classify(self, error: Exception) -> Union[Failed, Retry, Unknown]:
+        return classify(error)
+
+    def place_of(self, node: Node) -> Place:
+        return self._etcd.place_of(node)
+
+    def ports_of(self, node: Node, members: Sequence[Member]) -> NodePorts:
+        return self._etcd.ports(node, members)
+
+    def own_nodes(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
+        return self._etcd.own_nodes(member, desired)
+
+    async def read_connections(self, node: Node, report: MemberStatus) -> Optional[frozenset[str]]:
+        return await self._etcd.connections(node)
+
+    def annotate(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
+        return annotated(table, snapshot)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
-        held_back = await self._prepare(str(stage[0].observer), desired)
+        via = self.responding_node(str(stage[0].observer))
+        held_back = await self._back_up(via, desired) if via else None
         if held_back:
             for action in stage:
                 report(action, held_back)
-            return
-        nodes = {node.name: node for node in desired}
-        for action in stage:
-            await changed(action, partial(self._change, action, nodes.get(action.node)), report)
+        else:
+            await super().perform(stage, desired, report)
 
     async def close(self) -> None:
-        self._members.close()
+        self._etcd.close()
 
-    async def _prepare(self, member: str, desired: Sequence[Node]) -> Optional[Outcome]:
+    async def _back_up(self, via: Node, desired: Sequence[Node]) -> Optional[Outcome]:
         """Save a snapshot if a backup is configured and there is no recent one.
 
         :returns: the outcome for all actions if nothing may be changed now.
@@ -121,29 +129,10 @@ class EtcdDriver(Driver):
         if not self._backup or (self._saved_at is not None and now - self._saved_at < _SNAPSHOT_MAX_AGE):
             return None
         try:
-            await save(self._members.another_gateway(member), self._topology, self._backup)
+            await save(self._etcd.another_gateway(via), self._topology, self._backup)
         except (OSError, ValueError, UnreachableError, Refused) as error:
             return Failed(f"no snapshot could be saved, and so nothing is changed: driver_config.backup: {error}")
         self._saved_at = now
-        before, self._table = self._table, (await self._members.observe(desired)).member_table
-        return None if before == self._table else Pending("the members changed while the snapshot was saved")
-
-    async def _change(self, action: Action, node: Optional[Node]) -> Outcome:
-        member = self._listed(action.node)
-        if not member and action.kind == PRUNE:
-            return Pending("it is no longer on the list by this name")
-        if not member:
-            return await add(self._members, action, node or Node(action.node))
-        if action.kind != PRUNE:
-            return await promote(self._members, action, member)
-        successor = self._listed(str(action.observer))
-        if self._table and self._table.leader == action.node and successor:
-            # Without it the others elect one, which takes a second longer.
-            with contextlib.suppress(UnreachableError, Refused):
-                await transfer_leadership(self._members, action.node, successor)
-        return await remove(self._members, action, member)
-
-    def _listed(self, name: str) -> Optional[Listed]:
-        """Return the entry in etcd's member list for a name in the plan."""
-        entry = self._table.by_name.get(name) if self._table else None
-        return next((one for one in self._members.members if entry and one.hex == entry.id), None)
+        before = self.table
+        await self.observe(desired, lambda _name: True)
+        return None if before == self.table else Pending("the members changed while the snapshot was saved")

@@ -8,33 +8,16 @@ A port in ``driver_config`` comes first, then the node's own, then etcd's defaul
 
 from __future__ import annotations
 
-from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, Mapping, Optional, Sequence
 
 from ..._model.addresses import same_text
-from ..._model.endpoints import HTTP, endpoint_in, port_of
+from ..._model.endpoints import HTTP, port_of
 from ..._model.errors import OptionError
 from ..._model.nodes import Node
 from ..._model.options import overridden_ports
-from .replies import Listed
+from ..common.member_lists import Member, NodePorts, host_of, ports_in
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
-
-
-class NodePorts(NamedTuple):
-    """The ports of a desired node.
-
-    ``client``: None unless the source gives the port on which the node is queried. ``peer``: None if it cannot be
-    derived. ``unqueried``: the hosts and ports that the source gives, other than the one that is queried.
-    """
-
-    client: Optional[int]
-    peer: Optional[int]
-    unqueried: frozenset[tuple[str, int]] = frozenset()
-
-
-def host_of(node: Node) -> str:
-    """Return the node's address, or the part of its name after the last ``@``."""
-    return node.address or node.name.rpartition("@")[2]
 
 
 def client_port_of(node: Node, config: Mapping[str, Any]) -> int:
@@ -42,7 +25,7 @@ def client_port_of(node: Node, config: Mapping[str, Any]) -> int:
     return int(config["client_port"] or node.known_port or CLIENT_PORT)
 
 
-def ports_of(node: Node, queried: int, config: Mapping[str, Any], members: Sequence[Listed]) -> NodePorts:
+def ports_of(node: Node, queried: int, config: Mapping[str, Any], members: Sequence[Member]) -> NodePorts:
     """Return the ports of a node that is queried on port ``queried``."""
     client = None if config["client_port"] else node.known_port
     hosts = {same_text(host) for host in (host_of(node), node.name.rpartition("@")[2])}
@@ -73,17 +56,7 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
     ]
 
 
-def places_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
-    """Return the normalised host and the port of each URL."""
-    return frozenset((same_text(one.host), one.port) for one in map(endpoint_in, urls) if one and one.port)
-
-
-def ports_in(urls: Iterable[str]) -> frozenset[int]:
-    """Return the ports of URLs."""
-    return frozenset(port for _host, port in places_in(urls))
-
-
-def _derived_peer_port(client: Optional[int], members: Sequence[Listed]) -> Optional[int]:
+def _derived_peer_port(client: Optional[int], members: Sequence[Member]) -> Optional[int]:
     """Return the peer port that is as far from the client port as it is on all members, such as 22380 for 22379."""
     if client is None or client == CLIENT_PORT:
         return PEER_PORT

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changes the membership of RabbitMQ. The members' lists decide whether a change worked, not the return values."""
+"""Changes the membership of RabbitMQ."""
 
 from __future__ import annotations
 
@@ -9,8 +9,6 @@ from dataclasses import replace
 from functools import partial
 from typing import AbstractSet, Callable, Collection, Optional, Union, cast
 
-from ..._erldist.errors import BadRpc
-from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action
@@ -29,8 +27,8 @@ _CHANGE = 300.0
 """Seconds for a call that changes something; a node without data takes 3 to 9 to join."""
 _WAIT = 120.0
 """Seconds for what such a call waits for on another node, such as its stop."""
-_AGREE = 10.0
-"""Seconds for all members to list the same after a change."""
+_REPLICAS = 10.0
+"""Seconds for new replicas to show."""
 
 
 class Changes:
@@ -46,26 +44,16 @@ class Changes:
         self._may_lose = may_lose
 
     async def make(self, action: Action, views: Views) -> Outcome:
-        """Perform one action, and verify it on all members.
+        """Perform one action. The driver verifies it on all members.
 
         :param views: the views from which the action was planned.
+        :raises BadRpc: a call failed on a member.
+        :raises UnreachableError: a call got no answer.
         """
         member = views.get(str(action.observer))
         if not member or not all(map(self._members.answers, {member.observer, action.node} & views.keys())):
             return Failed(f"{action.observer} or {action.node} gives no answer any more")
-        try:
-            ended = await (self._prune if action.kind == PRUNE else self._join)(action.node, member, views)
-        except BadRpc as error:
-            return Failed(error.reason)
-        except UnreachableError as error:
-            return Unknown(error.reason)
-        if isinstance(ended, (Failed, Unknown)):
-            return ended
-        is_out = action.kind == PRUNE
-        listing = _running(member, views) - emptied(views, member) - {action.node}
-        if await until(partial(self._all_agree, action.node, is_out, listing), _AGREE):
-            return ended
-        return Unknown(f"some members still {'list it' if is_out else 'do not list it'}")
+        return await (self._prune if action.kind == PRUNE else self._join)(action.node, member, views)
 
     async def _join(self, node: str, member: RabbitView, views: Views) -> Outcome:
         joins = member.observer not in views[node].peers
@@ -75,7 +63,7 @@ class Changes:
         if problem:
             return problem
         await self._members.call(member.observer, add_replicas_call(node, members, self._grow), _CHANGE)
-        if await until(partial(self._has_replicas, node, member.observer), _AGREE):
+        if await until(partial(self._has_replicas, node, member.observer), _REPLICAS):
             return Done()
         return Pending("some queues or streams have no copy on it yet", "copies are made", is_change=joins)
 
@@ -139,17 +127,6 @@ class Changes:
             return problem
         answer = await self._members.call(member.observer, forget_emptied_call(node, members), _CHANGE)
         return _not_done(join_problem(answer), answer)
-
-    async def _all_agree(self, node: str, is_out: bool, members: Collection[str]) -> bool:
-        """Return True if all responding members list the node, or with ``is_out`` if none does."""
-        found = []
-        for name in sorted(members):
-            if self._members.answers(name):
-                try:
-                    found.append(node in (await self._members.view(Node(name))).peers)
-                except UnreachableError:
-                    continue
-        return bool(found) and all(one != is_out for one in found)
 
 
 def _running(member: RabbitView, views: Views) -> AbstractSet[str]:

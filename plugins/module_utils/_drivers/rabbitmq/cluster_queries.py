@@ -70,10 +70,17 @@ def replica_status_in(answer: Any) -> ReplicaStatus:
 
     :raises UnreachableError: the answer has an unexpected shape.
     """
-    if not isinstance(answer, tuple) or len(answer) != 3 or not isinstance(answer[1], int):
+    if not isinstance(answer, tuple) or len(answer) != 4 or not isinstance(answer[1], int):
         raise UnreachableError("what it says of its quorum queues is malformed")
-    lacking, stuck, named = answer
+    lacking, stuck, named, counts = answer
     if not isinstance(named, list) or not all(isinstance(one, tuple) and len(one) == 2 for one in named):
         raise UnreachableError("its list of quorum queues is malformed")
+    if not isinstance(counts, list) or not all(map(_is_count, counts)):
+        raise UnreachableError("its counts of replicas are malformed")
+    held = {str(node): {"queues": queues, "streams": streams} for node, queues, streams in counts}
     names = tuple(f"{text_in(host)}/{text_in(name)}" for host, name in named)
-    return ReplicaStatus(names_in(lacking, "its list of members without copies"), stuck, names)
+    return ReplicaStatus(names_in(lacking, "its list of members without copies"), stuck, names, held)
+
+
+def _is_count(term: Any) -> bool:
+    return isinstance(term, tuple) and len(term) == 3 and all(isinstance(number, int) for number in term[1:])

@@ -8,21 +8,26 @@ The driver connects to all members as a hidden Erlang node. It uses neither the 
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from functools import partial
-from typing import Callable, Sequence
+from typing import Callable, Sequence, Union, cast
 
+from ..._erldist.errors import BadRpc
 from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology
-from ..._model.plan import Stage
+from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._rules.tables.holds_data import HoldsData
-from ..base import Report
-from ..common.atomic import changed
-from ..common.beam.driver import BEAM, BeamDriver, check_nodes, check_source
+from ..base import NOT_ASKED, most_undesired
+from ..common.beam.driver import BEAM, check_nodes, check_source
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import Opener
+from ..common.beam.table_systems import RABBITMQ
+from ..common.member_lists import Member, MemberReport
+from ..table_driver import Step, TableDriver
 from .changes import Changes
 from .observe import ClusterObserver
+from .replies import RabbitView
 from .view import RabbitQuery
 
 OPTIONS = DriverOptions(
@@ -35,29 +40,75 @@ OPTIONS = DriverOptions(
 )
 
 
-class RabbitDriver(BeamDriver):
-    _poll = 0.5
+@dataclass(frozen=True)
+class RabbitReport(MemberReport):
+    """The report of a node, whose id is its node name."""
+
+    view: RabbitView = RabbitView("", frozenset())  # noqa: RUF009 - it is immutable
+
+
+class RabbitDriver(TableDriver[RabbitReport]):
+    system = RABBITMQ.name
+    leads = False
 
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
-        query = partial(RabbitQuery, config["timeout"], config["grow"])
-        members = BeamMembers(config, Opener(topology), query)
-        super().__init__(members)
-        self._observer = ClusterObserver(members, topology)
-        self._rules = HoldsData(
+        rules = HoldsData(
             reversible=False,
             min_tolerance=policy.min_tolerance,
             drain=policy.drain,
             accept_loss=policy.accept_loss,
             replicated="queues",
         )
-        self._changes = Changes(members, config["grow"], self._rules.may_go)
+        super().__init__(rules, config["timeout"])
+        self._beam = BeamMembers(config, Opener(topology), partial(RabbitQuery, config["timeout"], config["grow"]))
+        self.phases = self._beam.phases
+        self._observer = ClusterObserver(self._beam, topology)
+        self._changes = Changes(self._beam, config["grow"], rules.may_go)
 
-    async def _observe(
-        self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
-    ) -> Observation:
-        return await self._observer.complete(await super()._observe(desired, in_scope, retry_unreachable), desired)
+    async def read_member(self, node: Node) -> RabbitReport:
+        view = cast(RabbitView, await self._beam.read(node))
+        members = tuple(Member(name, name) for name in sorted({node.name, *view.peers}))
+        return RabbitReport(node.name, members, view=view)
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
-        for action in stage:
-            await changed(action, partial(self._changes.make, action, self._observer.views), report)
+    async def apply(self, step: Step) -> Outcome:
+        return await self._changes.make(step.action, self._observer.views)
+
+    def classify(self, error: Exception) -> Union[Failed, Unknown]:
+        return Failed(error.reason) if isinstance(error, BadRpc) else Unknown(str(error))
+
+    def place_of(self, node: Node) -> str:
+        return node.name
+
+    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        """Build the table by RabbitMQ's own evidence: names are ids, and a member is dead only if its host says so."""
+        names = self._beam.set_desired(desired)
+        await self._prepare(desired, names)
+        reports, unreachable = await self.read_all(desired)
+        listed = frozenset().union(*(report.ids for report in reports.values())) - names
+        undesired = [Node(name) for name in sorted(listed) if in_scope(name)]
+        most = most_undesired(len(desired))
+        await self._prepare(undesired[:most], names)
+        more_reports, more_unreachable = await self.read_all(undesired[:most])
+        reports.update(more_reports)
+        unreachable.update({**more_unreachable, **{node.name: NOT_ASKED for node in undesired[most:]}})
+        self._beam.keep_only(reports.keys())
+
+        views = {name: report.view for name, report in reports.items()}
+        observation = await self._observer.complete(Observation(views, unreachable), desired)
+        entries = observation.member_table.entries if observation.member_table else ()
+        self.remember(
+            [Member(entry.id, entry.name) for entry in entries],
+            {node.name: (node, reports[node.name]) for node in (*desired, *undesired) if node.name in reports},
+        )
+        return observation
+
+    async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        self._beam.renew()
+        return await super().observe(desired, in_scope)
+
+    async def close(self) -> None:
+        await self._beam.close()
+
+    async def _prepare(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
+        await self._beam.prepare([node for node in nodes if not self.has_timed_out(node)], desired)

@@ -364,10 +364,15 @@ F@lacks_replica = fun (Node, Queues, Missing, Grow) -> lists:any(fun(Queue) -> l
 amqqueue:get_name(Queue)}, Missing) orelse Grow andalso not F@has_replica_on(Node, Queue) end, Queues) end,
 F@has_pending_replica = fun (Node, Missing) -> CanRestore = fun(Queue) -> F@others_hold_all_messages(Node, Queue,
 Missing) end, lists:any(fun([NodeName, VHost, Name]) -> NodeName =:= atom_to_binary(Node, utf8) andalso
-lists:any(CanRestore, F@find_quorum_queue(VHost, Name)) end, F@pending_replicas()) end, F@main = fun (#{nodes := Nodes,
-grow := Grow}) -> Missing = F@missing_replicas(), Replicated = [Queue || Queue <- rabbit_amqqueue:list(),
-F@needs_majority(Queue)], {WithQuorum, WithoutQuorum} = lists:partition(fun(Queue) -> F@has_quorum(Queue, Missing) end,
-Replicated), Examples = lists:sublist(lists:sort([amqqueue:get_name(Queue) || Queue <- WithoutQuorum]), 3), {[Node ||
-Node <- Nodes, F@lacks_replica(Node, WithQuorum, Missing, Grow) orelse F@has_pending_replica(Node, Missing)],
-length(WithoutQuorum), [{VHost, Name} || {resource, VHost, _, Name} <- Examples]} end, F@main(Script@inputs)
+lists:any(CanRestore, F@find_quorum_queue(VHost, Name)) end, F@pending_replicas()) end, F@count = fun (Node, Hosts) ->
+length(proplists:lookup_all(Node, Hosts)) end, F@replica_counts = fun (AllQueues) -> {Streams, Queues} =
+lists:partition(fun(Queue) -> F@is_stream(Queue) end, AllQueues), Hosts = fun(Listed) -> lists:append([try
+F@replica_nodes(Queue) catch _:_ -> [] end || Queue <- Listed]) end, {QueueHosts, StreamHosts} = {Hosts(Queues),
+Hosts(Streams)}, [{Node, F@count(Node, QueueHosts), F@count(Node, StreamHosts)} || Node <- F@connected_nodes()] end,
+F@main = fun (#{nodes := Nodes, grow := Grow}) -> Missing = F@missing_replicas(), Queues = rabbit_amqqueue:list(),
+Replicated = [Queue || Queue <- Queues, F@needs_majority(Queue)], {WithQuorum, WithoutQuorum} =
+lists:partition(fun(Queue) -> F@has_quorum(Queue, Missing) end, Replicated), Examples =
+lists:sublist(lists:sort([amqqueue:get_name(Queue) || Queue <- WithoutQuorum]), 3), {[Node || Node <- Nodes,
+F@lacks_replica(Node, WithQuorum, Missing, Grow) orelse F@has_pending_replica(Node, Missing)], length(WithoutQuorum),
+[{VHost, Name} || {resource, VHost, _, Name} <- Examples], F@replica_counts(Queues)} end, F@main(Script@inputs)
 """)

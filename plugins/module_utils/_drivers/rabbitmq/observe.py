@@ -75,7 +75,7 @@ class ClusterObserver:
             replicas = reported[0] if reported else replica_status_in(await self._members.call(main.observer, call))
         except (UnreachableError, BadRpc):
             return NO_QUEUES
-        return replicas._replace(lacking=replicas.lacking & members & self.views.keys())
+        return replace(replicas, lacking=replicas.lacking & members & self.views.keys())
 
     async def _declared(self, main: RabbitView) -> dict[str, int]:
         try:

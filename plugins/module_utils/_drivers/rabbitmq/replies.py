@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Any, Mapping, NamedTuple, Optional
+from typing import Any, Mapping, Optional
 
 from ..._erldist.terms import names_in
 from ..._model.errors import UnreachableError
@@ -18,16 +18,19 @@ MNESIA, KHEPRI = "mnesia", "khepri"
 _STOPPED, _UNKNOWN, _JOINED = "stopped", "unknown", "joined"
 
 
-class ReplicaStatus(NamedTuple):
+@dataclass(frozen=True)
+class ReplicaStatus:
     """The state of the quorum queues and streams of a cluster.
 
     ``lacking``: the members that lack a replica. ``stuck``: how many queues and streams have no majority of their
-    replicas running. ``named``: the names of a few of those queues and streams.
+    replicas running. ``named``: the names of a few of those queues and streams. ``held``: the number of
+    queues and of streams with a replica on each running member.
     """
 
     lacking: frozenset[str] = frozenset()
     stuck: int = 0
     named: tuple[str, ...] = ()
+    held: Mapping[str, Mapping[str, int]] = field(default_factory=dict, compare=False)
 
 
 NO_QUEUES = ReplicaStatus()

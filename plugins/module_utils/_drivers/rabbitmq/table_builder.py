@@ -98,7 +98,7 @@ def table_of(
         parted=bool(parted),
         lacking=replicas.lacking.intersection(inside),  # a node that rejoins gets its replicas then
         note=_note(inside.values(), replicas),
-        details={name: Details(version=views[name].version) for name in names if name in views},
+        details={name: Details(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()},
     )
 
 

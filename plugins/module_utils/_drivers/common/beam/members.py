@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
+from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, Optional, Sequence
 
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
@@ -49,6 +49,7 @@ class BeamMembers:
         self._query = query_for(frozenset())
         self._desired: dict[str, Node] = {}
         self._common_port: Optional[int] = None
+        self._slots: Optional[asyncio.Semaphore] = None
         self._connections: dict[str, NodeConnection] = {}
         self._unreachable: dict[str, Unreachable] = {}
 
@@ -61,11 +62,8 @@ class BeamMembers:
         """
         if retry_unreachable:
             self._unreachable = {}
-            self._opener.transport.renew()
-        self._desired = {node.name: node for node in desired}
-        ports = {node.port for node in desired}
-        self._common_port = ports.pop() if len(ports) == 1 else None
-        names = frozenset(self._desired)
+            self.renew()
+        names = self.set_desired(desired)
         views = await self.views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
         undesired = sorted(name for name in listed if in_scope(name))
@@ -74,19 +72,51 @@ class BeamMembers:
         views.update(await self.views([Node(name) for name in undesired[:most]], names))
         relevant = names.union(undesired)
         if retry_unreachable:
-            for name in self._connections.keys() - relevant:
-                self._connections.pop(name).close()
+            self.keep_only(relevant)
         return Observation(views, {name: why for name, why in self._unreachable.items() if name in relevant})
 
     async def views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Return the views of the ``nodes`` that respond."""
         asked = [node for node in nodes if node.name not in self._unreachable]
+        await self.prepare(asked, desired)
+        found = await asyncio.gather(*map(self._view, asked))
+        return {view.observer: view for view in found if view}
+
+    def set_desired(self, desired: Sequence[Node]) -> frozenset[str]:
+        """Keep the desired nodes, to locate nodes that are given by name alone. Return their names."""
+        self._desired = {node.name: node for node in desired}
+        ports = {node.port for node in desired}
+        self._common_port = ports.pop() if len(ports) == 1 else None
+        return frozenset(self._desired)
+
+    def renew(self) -> None:
+        """Discard cached data that may be stale in a new round, such as credentials."""
+        self._opener.transport.renew()
+
+    def keep_only(self, names: AbstractSet[str]) -> None:
+        """Close the connections to all other nodes."""
+        for name in self._connections.keys() - names:
+            self._connections.pop(name).close()
+
+    async def prepare(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
+        """Prepare to :meth:`read` these nodes concurrently: build the query, and look up their ports."""
         if self._query.desired != desired:
             self._query = self._query_for(desired)
-        await self._opener.look_up([node for node in asked if not self.answers(node.name)])
-        slots = asyncio.Semaphore(self._parallel)
-        found = await asyncio.gather(*(self._view(node, slots) for node in asked))
-        return {view.observer: view for view in found if view}
+        await self._opener.look_up([node for node in nodes if not self.answers(node.name)])
+        self._slots = asyncio.Semaphore(self._parallel)
+
+    async def read(self, node: Node) -> View:
+        """Return the view of one node, and close its connection if it gives none.
+
+        :raises UnreachableError: the node returned no view.
+        """
+        try:
+            return await self._read_view(node, self._slots or asyncio.Semaphore(1))
+        except UnreachableError:
+            lost = self._connections.pop(node.name, None)
+            if lost:
+                lost.close()
+            raise
 
     async def view(self, node: Node) -> View:
         """Return the view of one node. Unlike in :meth:`views`, a failure does not mark the node as unreachable.
@@ -125,16 +155,13 @@ class BeamMembers:
         self._connections.clear()
         await self._opener.transport.close()
 
-    async def _view(self, node: Node, slots: asyncio.Semaphore) -> Optional[View]:
+    async def _view(self, node: Node) -> Optional[View]:
         try:
-            return await self._read_view(node, slots)
+            return await self.read(node)
         except UnreachableError as error:
             self._unreachable[node.name] = Unreachable(
                 error.reason, error.silent, error.answers_as, error.hopeless, error.phase
             )
-            lost = self._connections.pop(node.name, None)
-            if lost:
-                lost.close()
             return None
 
     async def _read_view(self, node: Node, slots: asyncio.Semaphore) -> View:

@@ -16,9 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.a
     finished,
     side_by_side,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import EtcdDriver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import TableDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Outcome
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 
@@ -128,18 +127,15 @@ def test_what_is_not_interrupted_gives_what_its_parts_give() -> None:
     assert virtual_time.run(run()) == [2, 4]
 
 
-@pytest.mark.parametrize(
-    ("driver", "config", "owner", "change"),
-    [("etcd", {}, EtcdDriver, "_change"), ("rabbitmq", {"cookie": "none"}, Changes, "make")],
-)
+@pytest.mark.parametrize(("driver", "config"), [("etcd", {}), ("rabbitmq", {"cookie": "none"})])
 def test_a_driver_reports_the_change_that_it_finishes_after_an_interruption(
-    monkeypatch: pytest.MonkeyPatch, driver: str, config: dict[str, str], owner: type, change: str
+    monkeypatch: pytest.MonkeyPatch, driver: str, config: dict[str, str]
 ) -> None:
     async def done(*_arguments: object) -> Outcome:
         await asyncio.sleep(10)
         return Done()
 
-    monkeypatch.setattr(owner, change, done)
+    monkeypatch.setattr(TableDriver, "_change", done)
     params = {"strategy": "static", "config": {"nodes": ["kv@a"]}, "driver": driver, "driver_config": config}
     performs = driver_for(topology_of(params)).perform
     first, second = (Action(PRUNE, name, "not_desired", "a") for name in "bc")

@@ -6,43 +6,59 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import Listed, Status, connected_in
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import (
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
     ClusterSnapshot,
-    MemberStatus,
+    Member,
     is_foreign,
     main_list,
-    names_of,
-    other_names,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import connected_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import (
+    MemberStatus,
+    Snapshot,
+    annotated,
     peer_url_of,
     start_of,
-    table_of,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, SILENT, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
+    DEAD,
+    SILENT,
+    Details,
+    MemberTable,
+)
 
-HERE, ELSEWHERE = 77, 99
+HERE, ELSEWHERE = "4d", "63"
 
 
-def listed(number: int, host: str | None = None, *, started: bool = True, learner: bool = False) -> Listed:
+def listed(number: int, host: str | None = None, *, started: bool = True, learner: bool = False) -> Member:
     host = host or f"10.0.0.{number}"
     clients = (f"http://{host}:2379",) if started else ()
-    return Listed(number, f"etcd-{number}" if started else "", (f"http://{host}:2380",), clients, learner)
+    name = f"etcd-{number}" if started else ""
+    return Member(str(number), name, (f"http://{host}:2380",), clients, not learner, started)
 
 
 THREE = (listed(1), listed(2), listed(3))
 
 
-def report(number: int, members: tuple[Listed, ...] = THREE, cluster: int = HERE, proven: bool = True) -> MemberStatus:
-    return MemberStatus(Status(number, cluster, 1 if proven else None, False), members, proven)
+def report(number: int, members: tuple[Member, ...] = THREE, cluster: str = HERE, proven: bool = True) -> MemberStatus:
+    return MemberStatus(str(number), members, proven, cluster, "1" if proven else None)
 
 
-def table(snapshot: ClusterSnapshot) -> MemberTable:
-    main = main_list([*snapshot.reports.values(), *snapshot.strangers.values()])
+def snapshot_of(reports: Mapping[str, MemberStatus], *more: Any, **named: Any) -> Snapshot:
+    snapshot = ClusterSnapshot(report(1), reports, *more, **named)
+    main = main_list([*reports.values(), *snapshot.strangers.values()])
     assert main
-    assert all(is_foreign(one, main) for one in snapshot.strangers.values())
-    assert not any(is_foreign(one, main) for one in snapshot.reports.values())
-    return table_of(snapshot, main, snapshot.reports.keys() | snapshot.silent.keys() | snapshot.strangers.keys())
+    return replace(snapshot, main=main)
+
+
+def table(snapshot: Snapshot) -> MemberTable:
+    assert all(is_foreign(one, snapshot.main) for one in snapshot.strangers.values())
+    assert not any(is_foreign(one, snapshot.main) for one in snapshot.reports.values())
+    desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.strangers.keys()
+    return annotated(snapshot.table("etcd", desired), snapshot)
 
 
 def names(found: MemberTable) -> Mapping[str, str]:
@@ -50,28 +66,28 @@ def names(found: MemberTable) -> Mapping[str, str]:
 
 
 def test_an_id_decides_whatever_the_names_and_addresses_say() -> None:
-    snapshot = ClusterSnapshot({"a": report(2), "b": report(1), "c": report(3)})
+    snapshot = snapshot_of({"a": report(2), "b": report(1), "c": report(3)})
     assert names(table(snapshot)) == {"1": "b", "2": "a", "3": "c"}
 
 
 def test_a_release_that_was_never_tried_is_told() -> None:
-    newer = report(1)._replace(status=Status(1, HERE, 1, False, "3.6.5"))
-    assert "etcd 3.6.5" in table(ClusterSnapshot({"a": newer, "b": report(2)})).note
-    assert not table(ClusterSnapshot({"a": report(1), "b": report(2)})).note
+    newer = replace(report(1), details=Details(version="3.6.5"))
+    assert "etcd 3.6.5" in table(snapshot_of({"a": newer, "b": report(2)})).note
+    assert not table(snapshot_of({"a": report(1), "b": report(2)})).note
 
 
 def test_an_id_that_no_member_has_is_not_lost() -> None:
-    note = table(ClusterSnapshot({"a": report(1), "b": report(2)}, lost={"3", "2379"})).note
+    note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"3", "2379"})).note
     assert note == "driver_config.lost: no member has the id 2379, so take it out"
 
 
 def test_a_member_that_answers_is_not_lost() -> None:
-    note = table(ClusterSnapshot({"a": report(1), "b": report(2)}, lost={"2", "3"})).note
+    note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"2", "3"})).note
     assert note == "driver_config.lost: b answers, so take 2 out: else it goes once it is down"
 
 
 def test_a_silent_node_is_found_by_its_address() -> None:
-    snapshot = ClusterSnapshot({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}})
+    snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}})
     found = table(snapshot)
     assert names(found)["3"] == "c"
     assert found.missing == frozenset()
@@ -81,22 +97,20 @@ def test_a_silent_node_is_found_behind_a_host_name() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
     resolved = {"kv3.example.net": {"10.0.0.3"}}
     found = table(
-        ClusterSnapshot(
-            {"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=resolved
-        )
+        snapshot_of({"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=resolved)
     )
     assert names(found)["3"] == "c"
 
 
 def test_a_member_without_an_address_may_be_any_silent_node() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
-    snapshot = ClusterSnapshot(
+    snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)},
         silent={"c": {"10.0.0.9"}},
         addresses={f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2)},
     )
     assert table(snapshot).by_name["etcd-3"].may_be == "c"
-    resolved = snapshot._replace(addresses={**snapshot.addresses, "kv3.example.net": {"10.0.0.3"}})
+    resolved = replace(snapshot, addresses={**snapshot.addresses, "kv3.example.net": {"10.0.0.3"}})
     assert table(resolved).by_name["etcd-3"].may_be is None
     assert table(resolved).missing == {"c"}
 
@@ -104,47 +118,47 @@ def test_a_member_without_an_address_may_be_any_silent_node() -> None:
 def test_a_silent_node_whose_name_does_not_resolve_may_be_any_dead_member() -> None:
     """A headless service drops exactly the pods that are down."""
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
-    snapshot = ClusterSnapshot({"a": report(1), "b": report(2)}, silent={"c": {"kv-2.kv.example.net"}}, addresses=known)
+    snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"kv-2.kv.example.net"}}, addresses=known)
     assert table(snapshot).by_name["etcd-3"].may_be == "c"
 
 
-def others(snapshot: ClusterSnapshot, members: tuple[Listed, ...] = THREE) -> Mapping[str, str]:
-    found = other_names(snapshot, members, names_of(snapshot, members))
+def others(snapshot: Snapshot) -> Mapping[str, str]:
+    found = snapshot.aliases
     assert not table(snapshot).missing & found.keys()
     return found
 
 
 def test_a_member_that_the_source_lists_twice_is_one() -> None:
-    assert others(ClusterSnapshot({"b": report(1), "a": report(1), "c": report(2), "d": report(3)})) == {"b": "a"}
-    silent = ClusterSnapshot({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}, "d": {"10.0.0.3", "fd00::3"}})
+    assert others(snapshot_of({"b": report(1), "a": report(1), "c": report(2), "d": report(3)})) == {"b": "a"}
+    silent = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}, "d": {"10.0.0.3", "fd00::3"}})
     assert others(silent) == {"d": "c"}
 
 
 def test_a_running_member_is_at_the_address_of_a_silent_node() -> None:
     members = (listed(1, "kv1.test"), listed(2))
     addresses = {"kv1.test": {"10.0.0.1", "fd00::1"}}
-    snapshot = ClusterSnapshot(
+    snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)}, silent={"c": {"fd00::1"}}, addresses=addresses
     )
-    assert others(snapshot, members) == {"c": "a"}
-    assert others(snapshot._replace(lost={"1"}), members) == {"c": "a"}, "it answers"
-    assert others(snapshot._replace(strangers={"c": report(9, (listed(9),), ELSEWHERE)}), members) == {}
+    assert others(snapshot) == {"c": "a"}
+    assert others(replace(snapshot, lost={"1"})) == {"c": "a"}, "it answers"
+    assert others(replace(snapshot, strangers={"c": report(9, (listed(9),), ELSEWHERE)})) == {}
 
 
 def test_a_url_for_clients_that_members_share_is_no_place_of_a_member() -> None:
     members = tuple(listed(number)._replace(clients=("http://kv.test:2379",)) for number in (1, 2))
     addresses = {"kv.test": {"10.0.0.1", "10.0.0.2", "10.0.0.3"}}
-    snapshot = ClusterSnapshot(
+    snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=addresses
     )
-    assert others(snapshot, members) == {}
+    assert others(snapshot) == {}
     assert table(snapshot).missing == {"c"}
 
 
 def test_two_members_at_the_address_of_one_silent_node_are_both_kept() -> None:
     members = (listed(1), listed(2), listed(3), listed(4, "10.0.0.3"))
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
-    snapshot = ClusterSnapshot(
+    snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=known
     )
     found = table(snapshot)
@@ -154,7 +168,7 @@ def test_two_members_at_the_address_of_one_silent_node_are_both_kept() -> None:
 
 def test_who_is_cut_off_from_the_others_has_no_vote_that_counts() -> None:
     five = tuple(listed(number) for number in range(1, 6))
-    snapshot = ClusterSnapshot({str(number): report(number, five, proven=number < 4) for number in range(1, 6)})
+    snapshot = snapshot_of({str(number): report(number, five, proven=number < 4) for number in range(1, 6)})
     assert (table(snapshot).tolerance, table(snapshot).by_name["5"].state) == (0, SILENT)
 
 
@@ -173,7 +187,7 @@ def test_a_new_member_is_told_all_that_it_needs() -> None:
 
 
 def test_a_new_node_with_the_name_of_an_old_member_is_another_one() -> None:
-    snapshot = ClusterSnapshot(
+    snapshot = snapshot_of(
         {"a": report(1), "b": report(2)}, silent={"etcd-3": {"10.0.0.9"}}, addresses={"10.0.0.3": {"10.0.0.3"}}
     )
     found = table(snapshot)
@@ -184,16 +198,16 @@ def test_a_new_node_with_the_name_of_an_old_member_is_another_one() -> None:
 
 def test_who_is_dead_is_said_by_most_voters() -> None:
     five = tuple(listed(number) for number in range(1, 6))
-    snapshot = ClusterSnapshot({str(number): report(number, five) for number in range(1, 4)})
-    lost, kept = {1, 2, 3}, {1, 2, 3, 5}
+    snapshot = snapshot_of({str(number): report(number, five) for number in range(1, 4)})
+    lost, kept = set("123"), set("1235")
     for connected, state in (([lost, lost, lost], DEAD), ([lost, lost, kept], SILENT), ([lost], SILENT)):
-        found = table(snapshot._replace(connected=dict(enumerate(connected, start=1))))
+        found = table(replace(snapshot, connected=dict(zip("123", connected))))
         assert found.by_name["etcd-5"].state == state
 
 
 def test_the_larger_cluster_counts_even_while_it_elects_a_leader() -> None:
     alone = report(3, (listed(3),), ELSEWHERE)
-    snapshot = ClusterSnapshot(
+    snapshot = snapshot_of(
         {"a": report(1, proven=False), "b": report(2, proven=False)}, {}, {"c": alone}, {"c": {"10.0.0.3"}}
     )
     found = table(snapshot)
@@ -205,14 +219,14 @@ def test_the_larger_cluster_counts_even_while_it_elects_a_leader() -> None:
 
 def test_a_removed_member_that_still_runs_belongs_nowhere() -> None:
     two = THREE[:2]
-    snapshot = ClusterSnapshot({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
+    snapshot = snapshot_of({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
     found = table(snapshot)
     assert found.strangers["c"].startswith("it was removed from this cluster and still runs: ")
     assert (len(found.entries), found.doubt) == (2, "")
 
 
 def test_members_that_list_others_are_a_doubt() -> None:
-    snapshot = ClusterSnapshot({"a": report(1), "b": report(2, THREE[:2])})
+    snapshot = snapshot_of({"a": report(1), "b": report(2, THREE[:2])})
     assert table(snapshot).doubt == "b and a list different members"
 
 
@@ -220,4 +234,26 @@ def test_the_connections_of_a_member_are_in_its_metrics() -> None:
     lines = [
         f'etcd_network_active_peers{{Local="1",Remote="{remote}"}} {active}' for remote, active in (("ab", 1), ("2", 0))
     ]
-    assert connected_in("\n".join(["# HELP etcd_network_active_peers …", *lines, "etcd_server_has_leader 1"])) == {0xAB}
+    assert connected_in("\n".join(["# HELP etcd_network_active_peers …", *lines, "etcd_server_has_leader 1"])) == {"ab"}
+
+
+def test_display_name_is_the_same_whether_or_not_the_source_lists_the_member() -> None:
+    in_source = table(snapshot_of({"a": report(1), "b": report(2), "c": report(3)}))
+    dropped = table(snapshot_of({"a": report(1), "b": report(2)}))
+    assert in_source.details["c"].display_name == dropped.details["etcd-3"].display_name == "etcd-3"
+
+
+def test_members_with_the_same_name_are_displayed_with_their_ids() -> None:
+    members = (listed(1), listed(2)._replace(name="etcd-1"), listed(3, started=False))
+    found = table(snapshot_of({"a": report(1, members), "b": report(2, members)}))
+    assert [one.display_name for one in found.details.values()] == ["etcd-1 (1)", "etcd-1 (2)", "10.0.0.3"]
+
+
+def test_lag_is_counted_from_the_leader_and_does_not_make_tables_differ() -> None:
+    def with_indexes(*indexes: int) -> MemberTable:
+        numbered = enumerate(indexes, start=1)
+        return table(snapshot_of({f"n{n}": replace(report(n), details=Details(raft_index=i)) for n, i in numbered}))
+
+    assert [one.lag for one in with_indexes(90, 70, 91).details.values()] == [0, 20, 0]
+    assert [one.lag for one in with_indexes(90, 70).details.values()] == [0, 20, None]
+    assert with_indexes(90, 70, 91) == with_indexes(95, 95, 95)

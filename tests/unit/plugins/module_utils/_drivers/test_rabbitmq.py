@@ -167,8 +167,11 @@ def test_answers_are_read_or_refused() -> None:
             with_own(view, answer)
     with pytest.raises(UnreachableError):
         at_risk_in([(b"queue", b"/")])
-    assert replica_status_in(([Atom(A)], 2, [(b"/", b"orders")])) == ReplicaStatus(frozenset({A}), 2, ("//orders",))
-    for answer in (None, ([], 0), ([], b"0", []), ([], 1, [b"orders"]), (["x"], 0, [])):
+    replicas = replica_status_in(([Atom(A)], 2, [(b"/", b"orders")], [(Atom(B), 7, 1)]))
+    assert replicas == ReplicaStatus(frozenset({A}), 2, ("//orders",))
+    assert replicas.held == {B: {"queues": 7, "streams": 1}}
+    malformed = (([], b"0", [], []), ([], 1, [b"orders"], []), (["x"], 0, [], []), ([], 0, [], [(Atom(A), b"7", 1)]))
+    for answer in (None, ([], 0), *malformed):
         with pytest.raises(UnreachableError):
             replica_status_in(answer)
 

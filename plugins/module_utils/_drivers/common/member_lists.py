@@ -1,0 +1,326 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Builds a member table from the lists that the members report. No I/O, and nothing of one system.
+
+A member is identified by its id, which a desired node reports when it responds. An unresponsive node is matched by its
+address. Such a match can keep a member, but never causes a removal.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from functools import cached_property, partial
+from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional, Sequence, TypeVar
+
+from ..._model.addresses import canonical, same_text
+from ..._model.endpoints import endpoint_in
+from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
+from ..._model.nodes import Node
+from ..._model.observation import View
+
+
+class Member(NamedTuple):
+    """One entry of a member list.
+
+    ``name``: its own name, if it has one. ``peers`` and ``clients``: where it serves other members and clients, as URLs
+    or as ``host:port``. ``started``: False if it was added and has never run.
+    """
+
+    id: str
+    name: str = ""
+    peers: tuple[str, ...] = ()
+    clients: tuple[str, ...] = ()
+    voter: bool = True
+    started: bool = True
+
+    @property
+    def hosts(self) -> tuple[str, ...]:
+        return hosts_in((*self.peers, *self.clients))
+
+    @property
+    def own_name(self) -> str:
+        return self.name or next(iter(self.hosts), self.id)
+
+
+@dataclass(frozen=True)
+class MemberReport:
+    """What one node reported. A driver may add fields in a subclass.
+
+    ``id``: the node's own id. ``members``: its member list, empty if it cannot give one. ``proven``: a quorum has just
+    confirmed that the list is current. ``cluster``: the id of its cluster, if the system has such ids. ``leader``: the
+    id of the leader that it knows. ``connected``: the ids of the members that it reaches, None if unknown. ``blank``:
+    it is in no cluster and has no data, so it may join.
+    """
+
+    id: str
+    members: tuple[Member, ...]
+    proven: bool = False
+    cluster: str = ""
+    leader: Optional[str] = None
+    connected: Optional[AbstractSet[str]] = None
+    blank: bool = False
+    details: Details = Details()  # noqa: RUF009 - it is immutable
+
+    @cached_property
+    def ids(self) -> frozenset[str]:
+        return frozenset(member.id for member in self.members)
+
+    def shares_cluster(self, other: MemberReport) -> bool:
+        """Return True if both have the same cluster id or, in a system without such ids, list a common member."""
+        return self.cluster == other.cluster and bool(self.cluster or self.ids & other.ids)
+
+
+class NodePorts(NamedTuple):
+    """The ports of a desired node.
+
+    ``client``: None unless the source gives the port on which the node is queried. ``peer``: None if it cannot be
+    derived. ``unqueried``: the hosts and ports that the source gives, other than the one that is queried.
+    """
+
+    client: Optional[int]
+    peer: Optional[int]
+    unqueried: frozenset[tuple[str, int]] = frozenset()
+
+
+_NO_PORTS = NodePorts(None, None)
+R = TypeVar("R", bound=MemberReport)
+
+
+@dataclass(frozen=True)
+class ClusterSnapshot(Generic[R]):
+    """Everything that one observation found.
+
+    ``main``: the authoritative report. ``reports``: the report of each desired node that is a member. ``others``: the
+    reports of members that responded at their own addresses, by id. ``strangers``: the reports of desired nodes that
+    are not members. ``silent``: the host and addresses of each desired node that is not in ``reports``. ``addresses``:
+    the addresses of each host in the member list, empty if its name does not resolve. ``connected``: for each member
+    id, the ids of its connected peers. ``lost``: the ids of members whose data is gone. Unless it responds, such a
+    member matches no desired node, whatever its address. ``ports``: the ports of each desired node.
+    """
+
+    main: R
+    reports: Mapping[str, R]
+    others: Mapping[str, R] = field(default_factory=dict)
+    strangers: Mapping[str, R] = field(default_factory=dict)
+    silent: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
+    addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
+    connected: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
+    lost: AbstractSet[str] = frozenset()
+    ports: Mapping[str, NodePorts] = field(default_factory=dict)
+
+    @cached_property
+    def responding(self) -> Mapping[str, R]:
+        """The report of each member that responded, by id."""
+        return {report.id: report for report in (*self.reports.values(), *self.others.values())}
+
+    @cached_property
+    def names(self) -> Mapping[str, str]:
+        """Each member's name in a plan, by id. It is the name of the member's desired node if it has one."""
+        members = self.main.members
+        names = {report.id: name for name, report in sorted(self.reports.items(), reverse=True)}
+        unnamed = [one for one in members if one.id not in self.responding and one.id not in self.lost]
+        for fits in (_has_client_port, _has_peer_port, partial(_is_alone_on_host, members)):
+            for member in (one for one in unnamed if one.id not in names):
+                node = next((name for name in self._silent_on(member.hosts) if fits(member, self.ports_of(name))), None)
+                if node and node not in names.values():
+                    names[member.id] = node
+        taken = {*self.reports, *self.silent, *names.values()}
+        for member in members:
+            if member.id not in names:
+                own = member.own_name
+                names[member.id] = f"{own} ({member.id})" if own in taken else own
+                taken.add(names[member.id])
+        return names
+
+    @cached_property
+    def aliases(self) -> Mapping[str, str]:
+        """Each desired node that is already a member under another name, with that name.
+
+        Adding such a node would add the same server twice.
+        """
+        found = {node: self.names[report.id] for node, report in self.reports.items()}
+        for member in self.main.members if self.silent else ():
+            if member.id not in self.lost or member.id in self.responding:
+                # Members may share the URL for clients, such as that of a proxy.
+                for node in self._silent_on(hosts_in(member.peers)):
+                    if node not in self.strangers and _has_client_port(member, self.ports_of(node)):
+                        found[node] = self.names[member.id]
+        return {node: name for node, name in found.items() if node not in self.names.values()}
+
+    def ports_of(self, node: str) -> NodePorts:
+        return self.ports.get(node, _NO_PORTS)
+
+    def table(self, system: str, desired: AbstractSet[str], leads: bool = True) -> MemberTable:
+        """Build the member table.
+
+        :param desired: the nodes that are to be members.
+        """
+        entries = tuple(self._entry(member, desired) for member in self.main.members)
+        leader = next((report.leader for report in self.responding.values() if report.proven), None)
+        strangers = {
+            name: "it is not a member, and has data or another cluster"
+            for name, report in self.strangers.items()
+            if not report.blank
+        }
+        return MemberTable(
+            system,
+            entries,
+            self.names.get(leader) if leader else None,
+            self._doubt(entries),
+            frozenset(desired).difference(self.names.values(), strangers, self.aliases),
+            strangers,
+            leads,
+            details={self.names[member.id]: self._details(member, leader) for member in self.main.members},
+        )
+
+    def views(self, table: MemberTable) -> dict[str, View]:
+        """Derive the views that results show from the members' lists. A learner is down: it is in no island yet."""
+        down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED) or not entry.voter)
+        views = {}
+        for report in self.responding.values():
+            name = self.names[report.id]
+            peers = frozenset(self.names.get(number, number) for number in report.ids) - {name}
+            if report.members:
+                views[name] = View(name, peers, down=peers & down)
+        return views
+
+    def _entry(self, member: Member, desired: AbstractSet[str]) -> Entry:
+        endpoints = (url.rpartition("://")[2] for url in (*member.peers, *member.clients))
+        return Entry(
+            self.names[member.id],
+            member.id,
+            self._state(member),
+            (*filter(None, [member.name]), *member.hosts, *endpoints, member.id),
+            member.voter,
+            self._may_be(member, desired),
+        )
+
+    def _state(self, member: Member) -> str:
+        report = self.responding.get(member.id)
+        if report:
+            # A voter that cannot reach a quorum, while others can, is partitioned: its vote does not count.
+            is_cut_off = not report.proven and any(one.proven for one in self.responding.values())
+            return SILENT if is_cut_off and member.voter else RUNS
+        if not member.started:
+            return UNSTARTED
+        voters = {one.id for one in self.main.members if one.voter}
+        lost_by = [one for one, connected in self.connected.items() if one in voters and member.id not in connected]
+        return DEAD if 2 * len(lost_by) > len(voters) else SILENT
+
+    def _may_be(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
+        """Return the unresponsive desired node that this undesired member could be.
+
+        An address cannot distinguish two members, and a host without an address could be any member.
+        """
+        if self.names[member.id] in desired or member.id in self.lost:
+            return None
+        places = places_in((*member.clients, *member.peers))
+        places |= {(address, port) for host, port in places for address in self.addresses.get(host, ())}
+        for node, ports in sorted(self.ports.items()):
+            if node in desired and places & ports.unqueried:
+                return node
+        # A node with the client port of a started member is that member. Any other port may be a typing error.
+        identified = {
+            self.names[one.id]
+            for one in self.main.members
+            if self.ports_of(self.names[one.id]).client in ports_in(one.clients) - ports_in(member.clients)
+        }
+        on_its_host = set(self._silent_on(member.hosts)) - identified
+        is_unknown = not member.hosts or not all(self.addresses.get(host) for host in member.hosts)
+        for node, addresses in sorted(self.silent.items()):
+            if node in on_its_host:
+                return node
+            is_unmatched = node not in self.names.values() and not (
+                node in self.strangers and self.strangers[node].blank
+            )
+            if is_unmatched and (is_unknown or not any(map(canonical, addresses))):
+                return node
+        return None
+
+    def _silent_on(self, hosts: Iterable[str]) -> list[str]:
+        """Return the nodes of ``silent`` that are on one of these hosts."""
+        places = {place for host in hosts for place in (host, *self.addresses.get(host, ()))}
+        return [node for node, addresses in self.silent.items() if places & addresses]
+
+    def _details(self, member: Member, leader: Optional[str]) -> Details:
+        report = self.responding.get(member.id)
+        details = report.details if report else Details()
+        newest = self.responding[leader].details.raft_index if leader and leader in self.responding else None
+        if newest is not None and details.raft_index is not None:
+            # The members are not read at the same instant, so a follower can seem to be ahead.
+            details = details._replace(lag=max(0, newest - details.raft_index))
+        name = member.own_name
+        is_unique = sum(one.own_name == name for one in self.main.members) == 1
+        return details._replace(
+            display_name=name if is_unique else f"{name} ({member.id})", endpoint=next(iter(member.clients), None)
+        )
+
+    def _doubt(self, entries: Sequence[Entry]) -> str:
+        """Return the ``doubt`` of :class:`MemberTable`."""
+        listing = [report for report in self.responding.values() if report.members]
+        if not any(report.proven for report in listing):
+            return f"no member can prove a quorum: {voters_text(entries)}"
+        for report in listing:
+            if report.ids != self.main.ids:
+                return f"{self.names[report.id]} and {self.names[self.main.id]} list different members"
+        return ""
+
+
+def main_list(reports: Iterable[R]) -> Optional[R]:
+    """Choose the authoritative report: within the cluster with the most voters, prefer a proven one, then the leader's.
+
+    :returns: None if two clusters are equally large, or no member returned a list.
+    """
+    sizes = [(sum(member.voter for member in one.members), one) for one in reports if one.members and not one.blank]
+    most = max((size for size, _report in sizes), default=0)
+    largest = [one for size, one in sizes if size == most]
+    if not most or not all(map(largest[0].shares_cluster, largest)):
+        return None
+    inside = (one for _size, one in sizes if one.shares_cluster(largest[0]))
+    return max(inside, key=lambda one: (one.proven, one.leader == one.id, len(one.id), one.id))
+
+
+def is_foreign(report: MemberReport, main: MemberReport) -> bool:
+    """Return True if a node is not a member of the main cluster. Members of two clusters can have the same id."""
+    return report.blank or report.cluster != main.cluster or report.id not in main.ids
+
+
+def voters_text(entries: Sequence[Entry]) -> str:
+    """Describe how many voters respond, for a message about a missing quorum."""
+    voters = [entry for entry in entries if entry.voter]
+    return f"{sum(entry.state == RUNS for entry in voters)} of {len(voters)} voters answer, and most have to agree"
+
+
+def host_of(node: Node) -> str:
+    """Return the node's address, or the part of its name after the last ``@``."""
+    return node.address or node.name.rpartition("@")[2]
+
+
+def hosts_in(urls: Iterable[str]) -> tuple[str, ...]:
+    """Return the hosts of URLs, each once."""
+    return tuple(dict.fromkeys(one.host for one in map(endpoint_in, urls) if one))
+
+
+def places_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
+    """Return the normalised host and the port of each URL."""
+    return frozenset((same_text(one.host), one.port) for one in map(endpoint_in, urls) if one and one.port)
+
+
+def ports_in(urls: Iterable[str]) -> frozenset[int]:
+    """Return the ports of URLs."""
+    return frozenset(port for _host, port in places_in(urls))
+
+
+def _has_client_port(member: Member, ports: NodePorts) -> bool:
+    """Return True unless the node's client port rules the member out. Users also list a peer port by mistake."""
+    return not ports.client or ports.client in ports_in((*member.clients, *member.peers))
+
+
+def _has_peer_port(member: Member, ports: NodePorts) -> bool:
+    return ports.peer in ports_in(member.peers)
+
+
+def _is_alone_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:
+    """Return True if no other member shares the host. The listed port may be forwarded to the member's own."""
+    return all(set(member.hosts).isdisjoint(other.hosts) for other in members if other.id != member.id)

@@ -1,0 +1,368 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The base of drivers for clusters that keep a member table.
+
+A driver passes its rules to :class:`TableDriver` and implements three methods: ``read_member``, ``apply`` and
+``classify``. The base guarantees the rest:
+
+- All members are read concurrently. A member that times out is not read again in the same run.
+- The authoritative list, the identities and the states of members are determined by ``common/member_lists.py``.
+- One step is performed at a time, and an interruption waits for its end.
+- A step is ``Done`` only when the members that stay show it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, NamedTuple, Optional, Sequence, Union
+
+from .._io.net import addresses_of
+from .._model.endpoints import endpoint_in
+from .._model.errors import ClusterError, UnreachableError
+from .._model.member_table import MemberTable
+from .._model.nodes import TERMINATING, Node
+from .._model.observation import Observation, Unreachable
+from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from .._model.plan import PRUNE, Action, Stage
+from .._rules.tables.voting import Table
+from .base import Driver, Report
+from .common.atomic import changed
+from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, host_of, is_foreign, main_list
+from .common.polling import settled, until
+
+_POLL = 0.5
+_RETRY_POLL = 0.25
+_SLOW = 0.25
+"""Seconds after which a member that has not responded is also queried at its own address, so both waits overlap."""
+_ELECTION = 8.0
+"""Seconds for the election of a leader."""
+_RETRY = 8.0
+"""Seconds for which a change is retried while the cluster refuses it temporarily."""
+_AGREE = 10.0
+"""Seconds for all members to show a change."""
+_SAME = "it is {}, by its id or its address: let the source list each server once, with strategy dns by config.types"
+
+
+class Step(NamedTuple):
+    """One change, as :meth:`TableDriver.apply` gets it.
+
+    ``action``: what was planned, with its ``operation``. ``via``: the member on which to make the call. ``node``: the
+    node to change. ``member``: its entry in ``members``, the authoritative list; None if it is not a member yet.
+    """
+
+    action: Action
+    via: Node
+    node: Node
+    member: Optional[Member]
+    members: Sequence[Member]
+
+
+class Retry(NamedTuple):
+    """The class of an error after which nothing was done, and the same call may soon succeed."""
+
+    reason: str
+
+
+class TableDriver(Driver, Generic[R]):
+    """The base of table drivers. ``R`` is the type of a member's report.
+
+    ``system``: the name that users see. ``leads``: whether the cluster needs a leader. ``table``: the newest table.
+
+    :param timeout: seconds after which ``read_member`` gives up.
+    :param lost: the ids of members whose data is gone, according to the user.
+    """
+
+    system: str
+    leads = True
+
+    _rules: Table
+
+    def __init__(self, rules: Table, timeout: float, lost: AbstractSet[str] = frozenset()) -> None:
+        self._rules = rules
+        self.timeout = timeout
+        self.table: Optional[MemberTable] = None
+        self._lost = lost
+        self._members: Sequence[Member] = ()
+        self._responding: Mapping[str, tuple[Node, R]] = {}
+        self._timed_out: dict[Hashable, Unreachable] = {}
+
+    # What every driver implements.
+
+    async def read_member(self, node: Node) -> R:
+        """Query one node for its own id and its member list, without changing anything.
+
+        :raises UnreachableError: the node gave no valid reply within ``timeout``.
+        """
+        raise NotImplementedError
+
+    async def apply(self, step: Step) -> Outcome:
+        """Request one operation. A ``ClusterError``, ``OSError`` or ``ValueError`` is passed to :meth:`classify`."""
+        raise NotImplementedError
+
+    def classify(self, error: Exception) -> Union[Failed, Retry, Unknown]:
+        """Classify an error of :meth:`apply`. It is ``Unknown`` unless it proves that nothing was or will be done."""
+        raise NotImplementedError
+
+    # What a driver may override.
+
+    def place_of(self, node: Node) -> Hashable:
+        """Return what identifies the connection to a node. Nodes at the same place are read once."""
+        return host_of(node), node.port
+
+    def ports_of(self, node: Node, members: Sequence[Member]) -> NodePorts:
+        """Return the ports by which a desired node is distinguished from other members on its host."""
+        return NodePorts(node.known_port, node.peer_port)
+
+    def own_nodes(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
+        """Return where a started member may respond, according to the member list."""
+        return [Node(member.own_name, one.host, port=one.port) for one in map(endpoint_in, member.clients) if one]
+
+    async def read_connections(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
+        """Return the ids of the members that this member reaches. It is called only if some member is unresponsive."""
+        return report.connected
+
+    def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
+        """Return the table with the system's own doubts, notes and advice."""
+        return table
+
+    async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        """Read the desired nodes and the other members, and build the table.
+
+        An override reads with :meth:`read_all`, and passes what it found to :meth:`remember`.
+        """
+        reports, unreachable, others = await self._read_with_others(desired)
+        main = main_list(reports.values())
+        if not main:
+            self.remember((), {})
+            return Observation({}, {**unreachable, **dict.fromkeys(reports, Unreachable(_no_list(reports)))})
+        nodes = {node.name: node for node in desired}
+        strangers = {name: report for name, report in reports.items() if is_foreign(report, main)}
+        inside = {name: report for name, report in reports.items() if name not in strangers}
+        responding = {**{report.id: (nodes[name], report) for name, report in inside.items()}, **others}
+        silent = {node.name: host_of(node) for node in desired if node.name not in inside}
+        addresses = await self._resolve({*silent.values(), *_hosts(main.members)} if silent else ())
+        snapshot = ClusterSnapshot(
+            main,
+            inside,
+            {number: report for number, (_node, report) in others.items()},
+            strangers,
+            {name: addresses[host] | {host} for name, host in silent.items()},
+            addresses,
+            {} if responding.keys() >= main.ids else await self._connections(responding),
+            self._lost,
+            {node.name: self.ports_of(node, main.members) for node in desired},
+        )
+        wanted = {node.name for node in desired if node.state != TERMINATING}
+        table = self.annotate(snapshot.table(self.system, wanted, self.leads), snapshot)
+        blank = {name: (nodes[name], report) for name, report in strangers.items() if report.blank}
+        self.remember(main.members, {**blank, **{snapshot.names[number]: one for number, one in responding.items()}})
+        unreachable.update((name, Unreachable(why)) for name, why in table.strangers.items())
+        for name, other in snapshot.aliases.items():
+            unreachable[name] = Unreachable(_SAME.format(other), answers_as=other)
+        return Observation(snapshot.views(table), unreachable, table)
+
+    async def close(self) -> None:
+        """Close every connection. The base has none."""
+
+    # What the base provides.
+
+    async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        return await self._observe(desired, in_scope)
+
+    async def settle(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
+    ) -> Observation:
+        return await settled(lambda: self._observe(desired, in_scope), done, _POLL)
+
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+        for action in stage:
+            await changed(action, partial(self._change, action, desired), report)
+
+    def start_run(self) -> None:
+        self._timed_out.clear()
+
+    def has_timed_out(self, node: Node) -> bool:
+        """Return True if the node has timed out in this run, so that it is not read again."""
+        return self.place_of(node) in self._timed_out
+
+    def responding_node(self, name: str) -> Optional[Node]:
+        """Return where a member responded in the last observation, or None if it did not."""
+        return self._responding[name][0] if name in self._responding else None
+
+    def remember(self, members: Sequence[Member], responding: Mapping[str, tuple[Node, R]]) -> None:
+        """Keep the authoritative list, and the reports by their names in the plan, for the steps that follow."""
+        self._members, self._responding = members, responding
+
+    async def read_all(self, nodes: Sequence[Node]) -> tuple[dict[str, R], dict[str, Unreachable]]:
+        """Read nodes at different places concurrently. Return the reports and the failures, by name."""
+        return _separated(zip(nodes, await asyncio.gather(*map(self._read, nodes))))
+
+    async def _observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        """Observe the members, and wait for an election if they have a quorum but no leader."""
+        now = asyncio.get_running_loop().time
+        deadline = now() + _ELECTION
+        while True:
+            observation = await self.read_cluster(desired, in_scope)
+            self.table = table = observation.member_table
+            if not table or table.agrees or table.tolerance < 0 or now() > deadline:
+                return observation
+            await asyncio.sleep(_POLL)
+
+    async def _read(self, node: Node) -> Union[R, Unreachable]:
+        place = self.place_of(node)
+        if place in self._timed_out:
+            return self._timed_out[place]
+        now = asyncio.get_running_loop().time
+        start = now()
+        try:
+            return await self.read_member(node)
+        except UnreachableError as error:
+            why = Unreachable(error.reason, error.silent, error.answers_as, error.hopeless, error.phase)
+        # Skipping the member is safe: only the other members' current reports can make it count as dead.
+        if now() - start >= 0.9 * self.timeout:
+            self._timed_out[place] = why
+        return why
+
+    async def _read_with_others(
+        self, desired: Sequence[Node]
+    ) -> tuple[dict[str, R], dict[str, Unreachable], dict[str, tuple[Node, R]]]:
+        """Read the desired nodes, and at their own addresses the members that do not respond as a desired node.
+
+        :returns: the reports and the failures of the desired nodes by name, and the other members by id.
+        """
+        reads: dict[Hashable, asyncio.Future[Union[R, Unreachable]]] = {}
+
+        def read(node: Node) -> asyncio.Future[Union[R, Unreachable]]:
+            place = self.place_of(node)
+            if place not in reads:
+                reads[place] = asyncio.ensure_future(self._read(node))
+            return reads[place]
+
+        try:
+            asked = [(node, read(node)) for node in desired]
+            pending = set(reads.values())
+            while True:
+                if pending:
+                    _done, pending = await asyncio.wait(pending, timeout=_SLOW)
+                reports, unreachable = _separated((node, task.result()) for node, task in asked if task.done())
+                main = main_list(reports.values())
+                answered = {report.id for report in reports.values() if main and not is_foreign(report, main)}
+                absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
+                own = [(one.id, node, read(node)) for one in absent for node in self.own_nodes(one, desired)]
+                if not pending:
+                    break
+            others = {}
+            for number, node, task in own:
+                report = await task
+                if (
+                    main
+                    and not isinstance(report, Unreachable)
+                    and report.id == number
+                    and not is_foreign(report, main)
+                ):
+                    others[number] = node, report
+            return reports, unreachable, others
+        finally:
+            unfinished = [task for task in reads.values() if task.cancel()]
+            if unfinished:
+                await asyncio.wait(unfinished)
+
+    async def _resolve(self, hosts: Iterable[str]) -> dict[str, frozenset[str]]:
+        """Return the addresses of each host, empty if its name does not resolve."""
+        deadline = asyncio.get_running_loop().time() + self.timeout
+
+        async def resolve(host: str) -> tuple[str, frozenset[str]]:
+            try:
+                return host, frozenset(address.ip for address in await addresses_of(host, deadline, UnreachableError))
+            except UnreachableError:
+                return host, frozenset()
+
+        return dict(await asyncio.gather(*map(resolve, hosts)))
+
+    async def _connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
+        """Read each member's peer connections. An isolated member proves nothing, and is left out."""
+        found = await asyncio.gather(*(self.read_connections(*one) for one in responding.values()))
+        return {number: peers for number, peers in zip(responding, found) if peers and peers - {number}}
+
+    async def _change(self, action: Action, desired: Sequence[Node]) -> Outcome:
+        """Apply and verify one action. An earlier stage may have outdated it."""
+        via = self.responding_node(str(action.observer))
+        if not via:
+            return Failed(f"{action.observer} gives no answer any more")
+        entry = self.table.by_name.get(action.node) if self.table else None
+        member = next((one for one in self._members if entry and one.id == entry.id), None)
+        if action.kind == PRUNE and not member:
+            return Pending("it is no longer on the list by this name")
+        if action.operation != self._rules.operation(action.kind, action.node, self.table):
+            return Pending("the member list has changed since the step was planned")
+        listed = next((node for node in desired if node.name == action.node), Node(action.node))
+        step = Step(action, via, self.responding_node(action.node) or listed, member, self._members)
+        outcome = await self._apply_with_retry(step)
+        if isinstance(outcome, Done) or (isinstance(outcome, Pending) and action.kind != PRUNE):
+            return await self._verify(step) or outcome
+        return outcome
+
+    async def _apply_with_retry(self, step: Step) -> Outcome:
+        now = asyncio.get_running_loop().time
+        deadline = now() + _RETRY
+        while True:
+            try:
+                return await self.apply(step)
+            except (ClusterError, OSError, ValueError) as error:
+                problem = self.classify(error)
+            if not isinstance(problem, Retry):
+                return problem
+            if now() > deadline:
+                return Failed(problem.reason)
+            await asyncio.sleep(_RETRY_POLL)
+
+    async def _verify(self, step: Step) -> Optional[Unknown]:
+        """Wait until all members that stay and respond show the change. Return the outcome if they do not."""
+        name, is_removal = step.action.node, step.action.kind == PRUNE
+        if step.member:
+            number = step.member.id
+        elif name in self._responding:
+            number = self._responding[name][1].id
+        else:
+            return None  # the cluster has only just given it an id, and the next observation finds it
+        _via, asked = self._responding[str(step.action.observer)]
+        witnesses = [
+            node
+            for witness, (node, report) in self._responding.items()
+            # A member that is cut off from the quorum cannot show the change.
+            if witness != name and report.id in asked.ids and asked.id in report.ids and report.proven >= asked.proven
+        ]
+
+        async def all_show_it() -> bool:
+            answers = await asyncio.gather(*map(self._read, witnesses))
+            listing = [number in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
+            return bool(listing) and is_removal not in listing
+
+        if await until(all_show_it, _AGREE):
+            return None
+        return Unknown(f"some members still {'list it' if is_removal else 'do not list it'}")
+
+
+def _separated(answers: Iterable[tuple[Node, Union[R, Unreachable]]]) -> tuple[dict[str, R], dict[str, Unreachable]]:
+    reports, unreachable = {}, {}
+    for node, answer in answers:
+        if isinstance(answer, Unreachable):
+            unreachable[node.name] = answer
+        else:
+            reports[node.name] = answer
+    return reports, unreachable
+
+
+def _hosts(members: Sequence[Member]) -> set[str]:
+    return {host for member in members for host in member.hosts}
+
+
+def _no_list(reports: Mapping[str, R]) -> str:
+    """Explain why no list is authoritative."""
+    if all(report.blank for report in reports.values()):
+        return "it is in no cluster, and no member of a cluster answers"
+    if len({report.cluster for report in reports.values()}) > 1 or any(one.members for one in reports.values()):
+        return "these nodes are in different clusters of the same size, so none of them is the one to join"
+    return "it answers as a member that has no vote yet, and no voter answers"
