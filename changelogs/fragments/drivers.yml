@@ -30,3 +30,7 @@ minor_changes:
   - >-
     Role ``converge`` - Ansible task files can take the place of a driver (``topology_list_nodes_tasks``, ``topology_connect_tasks``,
     ``topology_disconnect_tasks``), and are called for nodes that joined or left (``topology_on_join``, ``topology_on_leave``).
+  - >-
+    Drivers ``etcd`` and ``rabbitmq`` - each entry of ``table.members`` has a role, a display name and a version, with lag, database size,
+    Raft term and index for etcd and the number of queues and streams for RabbitMQ. Steps, refusals and events have an ``operation``, such as
+    ``add_learner`` or ``forget``. An unresponsive member costs a run one timeout.

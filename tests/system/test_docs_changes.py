@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shlex
 import subprocess
@@ -129,6 +130,27 @@ def test_the_new_driver(checkout: Path, tmp_path: Path) -> None:
     missing = healed(heal.replace('"c"', '"d"'))
     assert missing["unreachable_nodes"] == {"d": "No such file or directory: check driver_config.folder"}
     assert "driver_config" in ansible.run("ansible-doc", "selfheal.cluster.membership").ok().output
+
+
+@pytest.mark.long
+def test_the_table_driver(checkout: Path, tmp_path: Path) -> None:
+    """The guide's table driver adds blank nodes, keeps a foreign node out, and removes a dead member."""
+    roster = tmp_path / "roster"
+    *setup, heal = (line.replace("/tmp/roster", str(roster)) for line in _apply_example(checkout, "A table driver"))
+    _run(checkout, "sh", "-ec", "\n".join(setup))
+    ansible = Ansible(tmp_path, ANSIBLE_COLLECTIONS_PATH=str(checkout / ".build" / "collections"))
+
+    def healed(command: str) -> tuple[str, list[tuple[str, str, str]]]:
+        *arguments, options = shlex.split(command)[1:]
+        result = ansible.run("ansible", *arguments, f"{options} memory={tmp_path / 'state'}").ok().results[-1]["result"]
+        return result["verdict"], [(step["operation"], step["node"], step["state"]) for step in result["steps"]]
+
+    assert healed(heal) == ("whole", [("join", "127.0.0.2", "done"), ("join", "127.0.0.3", "done")])
+    assert healed(heal) == ("whole", [])
+    (roster / "127.0.0.3").unlink()
+    (roster / "127.0.0.4").write_text('{"id": "x", "members": {"x": "127.0.0.4"}}')
+    assert healed(heal.replace("127.0.0.3", "127.0.0.4")) == ("not_whole", [("remove", "127.0.0.3", "done")])
+    assert json.loads((roster / "127.0.0.2").read_text())["members"] == {"a": "127.0.0.1", "n2": "127.0.0.2"}
 
 
 def _apply_example(checkout: Path, heading: str) -> list[str]:
