@@ -13,3 +13,9 @@ minor_changes:
   - >-
     Strategies ``gossip``, ``local_epmd``, ``erlang_hosts``, ``rancher`` and ``static`` - cover the other strategies of libcluster. ``static`` takes nodes
     from any other source, with recipes for an inventory group, a lookup, PostgreSQL, EC2 and Consul.
+  - >-
+    Nodes have a ``port`` (``node_port`` in the inventory). ``static`` takes ``host:port``, ``[v6]:port``, URLs and a string as in ``ETCDCTL_ENDPOINTS``, and
+    ``kubernetes`` takes ``port_name``. A port in ``driver_config`` overrides that of a node. ``nodes_info`` and the lookup split a listed port off
+    the ``address`` and off an Erlang name, unless ``config.verbatim`` is true.
+  - >-
+    Driver ``etcd`` - several members may share a host. An ``_etcd-client`` SRV record gives the client port, and an ``_etcd-server`` record the peer port.

@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 import os
-from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Optional
+from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ._io.secrets import mask
+from ._model.endpoints import has_credentials
 from ._model.errors import ClusterError, FailedWithResult, MissingLibraryError
 from ._model.results import Returned
 from ._model.suggestions import unknown_options
@@ -87,6 +88,17 @@ def hints_for(spec: Mapping[str, Any], given: Mapping[str, Any]) -> str:
     return "".join(hint for _option, hint in unknown_options(spec, given))
 
 
+def _with_credentials(value: Any) -> Iterator[str]:
+    """Yield each endpoint among the arguments that has a user name or a password."""
+    if isinstance(value, Mapping):
+        keys = ("config", "nodes", "name", "address", "policy", "protect")
+        yield from _with_credentials([value.get(key) for key in keys])
+    elif isinstance(value, list):
+        yield from (text for item in value for text in _with_credentials(item))
+    elif isinstance(value, str) and has_credentials(value):
+        yield value
+
+
 class ClusterModule(AnsibleModule):
     """An AnsibleModule whose failures name the topology, including Ansible's own about the arguments."""
 
@@ -95,6 +107,8 @@ class ClusterModule(AnsibleModule):
         return Request(self.params, self.check_mode, self.no_log_values, verbosity_of(self))
 
     def fail_json(self, msg: str, **kwargs: Any) -> NoReturn:
+        # Ansible may return the arguments with the failure.
+        self.no_log_values.update(_with_credentials(self.params))
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.
         super().fail_json(self.request.failure(f"{msg}{hints_for(self.argument_spec, self.params)}"), **kwargs)
 

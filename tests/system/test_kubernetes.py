@@ -244,3 +244,10 @@ def test_a_watch_tells_of_a_change_and_of_nothing_else(api: KubeApi, lookup: str
         heard.await_change()
         assert heard.lines == []
     assert states(ask(api, lookup=lookup, service_name="chat")) == {"chat@10.1.0.1": "not_ready"}
+
+
+def test_node_without_the_named_port_makes_the_discovery_partial(api: KubeApi) -> None:
+    api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
+    found = ask(api, service_name="chat", port_name="dist")
+    assert (found.status, found.names) == ("partial", {"chat@10.1.0.1"})
+    assert found.reasons == ("config.port_name: no single TCP port is named 'dist': chat@10.1.0.1",)

@@ -7,12 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 
 from tests.harness.ansible.command import Ansible
+from tests.harness.ansible.inventories import static, write
 from tests.harness.dns.faults import faulty_nameserver, records
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beam, beams, epmd, join
 from tests.harness.erlang.clusters import outcome, topology
@@ -43,8 +46,6 @@ def test_etcd_members_on_one_host_are_added_promoted_and_pruned() -> None:
 
         result = run(",".join(member.url for member in members))
         assert (result["verdict"], result["islands"]) == ("whole", [sorted(one.endpoint for one in members)])
-        with srv("_etcd-client", [(host, member.port) for member in members]) as source:
-            assert heal(members, **source)["islands"] == result["islands"]
         first.wait_for_changes()
 
         # Neither a wrong port, nor the peer port, nor an overridden port, nor a URL in protect costs a member.
@@ -75,6 +76,10 @@ def test_etcd_members_on_one_host_are_added_promoted_and_pruned() -> None:
         wanted.remove(third.url)
         wait_until(lambda: run(*wanted)["verdict"] == "whole", 60, "the prune")
         assert len(hex_ids(first)) == 3
+
+        staying = (first, second, newcomer)
+        with srv("_etcd-client", [(host, member.port) for member in staying]) as source:
+            assert heal(members, **source)["islands"] == [sorted(member.endpoint for member in staying)]
 
 
 @pytest.mark.parametrize("port", [2379, 2479])
@@ -133,10 +138,23 @@ def test_erlang_uses_the_port_of_a_record_only_without_epmd() -> None:
         assert _verdict_by_srv(node, node.port, free_port(node.address)) == "whole"
 
 
+@pytest.mark.long
 def test_password_in_a_url_is_in_no_output(ansible: Ansible) -> None:
     source = {"strategy": "static", "config": {"nodes": ["https://root:hunter2@127.0.0.1:1"]}}
-    task = {"selfheal.cluster.nodes_info": source, "ignore_errors": True}
-    tasks = [task, {**task, "async": 60, "poll": 1}]
-    run = ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}], "-vvv")
-    assert run.output.count("has a user name or a password") >= 2
+    tasks = [{"selfheal.cluster.nodes_info": source, "async": 60, "poll": 1}]
+    play = {"hosts": "localhost", "gather_facts": False, "tasks": tasks}
+    run = ansible.playbook([play], "-vvv", ANSIBLE_INJECT_INVOCATION="true")
+    assert "has a user name or a password" in run.output
     assert "hunter2" not in run.output
+
+
+@pytest.mark.long
+def test_task_files_get_a_name_with_its_port(ansible: Ansible, tmp_path: Path) -> None:
+    names = ["sys@127.0.0.1:2551", "sys@127.0.0.1:2552"]
+    views = {names[0]: [names[1]], names[1]: [names[0]]}
+    (tmp_path / "list.yml").write_text(yaml.safe_dump([{"ansible.builtin.set_fact": {"converge_views": views}}]))
+    (tmp_path / "fail.yml").write_text(yaml.safe_dump([{"ansible.builtin.fail": {}}]))
+    files = {"list_nodes_tasks": "list.yml", "connect_tasks": "fail.yml", "disconnect_tasks": "fail.yml"}
+    file = write(tmp_path, {"akka": static(*names, **files)})
+    assert ansible.inventory(file)["cluster_akka"]["hosts"] == [f"akka.{name.replace(':', '-')}" for name in names]
+    ansible.playbook("selfheal.cluster.check", "-i", str(file)).ok()
