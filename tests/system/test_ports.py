@@ -141,10 +141,11 @@ def test_erlang_uses_the_port_of_a_record_only_without_epmd() -> None:
 @pytest.mark.long
 def test_password_in_a_url_is_in_no_output(ansible: Ansible) -> None:
     source = {"strategy": "static", "config": {"nodes": ["https://root:hunter2@127.0.0.1:1"]}}
-    tasks = [{"selfheal.cluster.nodes_info": source, "async": 60, "poll": 1}]
+    tasks = [{"selfheal.cluster.nodes_info": source, "environment": {"AS_ORDINARY_MODULE": "1"}}]
     play = {"hosts": "localhost", "gather_facts": False, "tasks": tasks}
     run = ansible.playbook([play], "-vvv", ANSIBLE_INJECT_INVOCATION="true")
     assert "has a user name or a password" in run.output
+    assert "module_args" in run.output
     assert "hunter2" not in run.output
 
 

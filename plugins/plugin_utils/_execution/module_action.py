@@ -21,6 +21,7 @@ from ansible import constants as C
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
+from ...module_utils._config.topology import source_params
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, without_findings
 from .._inventory.variables import OWN, check_variables
@@ -109,7 +110,8 @@ class ModuleAction(ActionBase):
             return arguments_from(host, variables, options, lambda name: self._templar.template(variables[name]))
 
         if variables.get("ansible_role_name") == _ROLE:
-            return {**given, **from_variables(list(self.command.spec))}
+            merged = {**given, **from_variables(list(self.command.spec))}
+            return {**merged, **source_params({**merged, **from_variables(["list_nodes_tasks"])})}
         is_topology = "topology_strategy" in variables or "topologies" in variables.get("group_names", ())
         if "strategy" in given or not is_topology:
             return given

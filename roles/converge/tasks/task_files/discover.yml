@@ -12,10 +12,7 @@
   selfheal.cluster.nodes_info:
     topology: "{{ __converge_name }}"
     strategy: "{{ topology_strategy }}"
-    # Task files use the names and addresses of a static list as they are written
-    config: >-
-      {{ {'verbatim': true} | combine(topology_config)
-         if topology_strategy == 'static' and topology_config | default(none) is mapping else topology_config | default(omit) }}
+    config: "{{ topology_config | default(omit) }}"
     attempt: "{{ __converge_next.attempt }}"
   register: __converge_listing
   # What a failed discovery ends is for the round to say: while a prune is being confirmed, the prune alone
