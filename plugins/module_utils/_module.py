@@ -108,7 +108,7 @@ class ClusterModule(AnsibleModule):
 
     def fail_json(self, msg: str, **kwargs: Any) -> NoReturn:
         # Ansible may return the arguments with the failure.
-        self.no_log_values.update(_with_credentials(self.params))
+        self.params = mask(self.params, set(_with_credentials(self.params)))
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.
         super().fail_json(self.request.failure(f"{msg}{hints_for(self.argument_spec, self.params)}"), **kwargs)
 
