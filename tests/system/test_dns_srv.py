@@ -46,7 +46,8 @@ def test_each_target_is_a_node_with_the_address_that_comes_along(ns: Nameserver)
     assert found.status == COMPLETE
     attributes = {"port": 4369, "priority": 0, "weight": 5}
     assert set(found.names) == {"app@a.example.test", "app@b.example.test", "app@c.other"}
-    assert {node.name: node for node in found.nodes} == {
+    assert {(node.port, node.port_is_hint) for node in found.nodes} == {(4369, True)}
+    assert {node.name: node._replace(port=None, port_is_hint=False) for node in found.nodes} == {
         "app@a.example.test": Node(
             "app@a.example.test", "127.0.8.1", attributes={**attributes, "addresses": ["127.0.8.1", "::1"]}
         ),

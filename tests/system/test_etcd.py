@@ -281,7 +281,7 @@ def test_clients_are_served_by_https_and_have_certificates(tmp_path: Path) -> No
     tls = {"ca_cert": str(authority.certificate), "client_cert": str(ours)}
     with etcds(3, authority) as members:
         assert heal(members, driver_config={"tls": tls})["verdict"] == "whole"
-        urls = {"nodes": ",".join(member.url for member in members)}
+        urls = {"nodes": [member.url for member in members]}
         assert heal(members, check=True, config=urls, driver_config={"tls": tls})["verdict"] == "whole"
         with pytest.raises(RoundError, match="its certificate is not accepted"):
             heal(members, check=True, config=urls)
