@@ -150,9 +150,7 @@ def test_who_was_connected_and_pruned_is_named_and_a_failure_is_told_once(ansibl
 
 
 @pytest.mark.parametrize("way", ["runner", "task", "module"])
-def test_each_fact_is_reported_once_and_own_tasks_keep_their_warnings(
-    ansible: Ansible, tmp_path: Path, way: str
-) -> None:
+def test_each_fact_is_reported_once(ansible: Ansible, tmp_path: Path, way: str) -> None:
     python = tmp_path / "python"  # another interpreter makes Ansible run the ordinary module
     python.write_text(f'#!/bin/sh\nexec {sys.executable} "$@"\n')
     python.chmod(0o755)
@@ -163,16 +161,20 @@ def test_each_fact_is_reported_once_and_own_tasks_keep_their_warnings(
     }
     with beams(3) as nodes:
         join(nodes[1:])
-        own_task = {"selfheal.cluster.membership_info": {"topology": "own", **_topology(nodes[:1], "app@127.0.0.98")}}
-        (tmp_path / "hook.yml").write_text(yaml.safe_dump([own_task]))
         topology = {**_topology(nodes[:2], "app@127.0.0.99"), "policy": {"prune": False, "scope": ["*@*"]}}
-        file = _inventory(tmp_path, {"chat": {**topology, "on_verdict": "hook.yml"}})
+        file = _inventory(tmp_path, {"chat": topology})
         run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
     for fact in ("chat: no answer from app@127.0.0.99: ", f"chat: refused to prune {nodes[2].name}: prune_off: "):
         assert run.output.count(fact) == 1, run.output
-    assert "topology 'chat': app@127.0.0.99 gave no answer" not in run.text
-    assert "refused (prune_off)" not in run.text
-    assert "[WARNING]: topology 'own': app@127.0.0.98 gave no answer" in run.text
+    assert "[WARNING]" not in run.output
+
+
+def test_module_in_a_hook_keeps_its_warnings(ansible: Ansible, tmp_path: Path) -> None:
+    (tmp_path / "hook.yml").write_text("- selfheal.cluster.membership_info:\n")
+    with beams(2) as nodes:
+        file = _inventory(tmp_path, {"chat": {**_topology(nodes, "app@127.0.0.99"), "on_verdict": "hook.yml"}})
+        run = ansible.playbook(CONVERGE, "-i", file).ok()
+    assert "[WARNING]: topology 'chat': app@127.0.0.99 gave no answer" in run.text
 
 
 def test_check_names_the_nodes_and_loses_no_refusal_when_ok_hosts_are_hidden(ansible: Ansible, tmp_path: Path) -> None:
