@@ -166,6 +166,7 @@ def test_each_fact_is_reported_once(ansible: Ansible, tmp_path: Path, way: str) 
         run = ansible.playbook(CONVERGE, "-i", file, "-e", variables[way]).ok()
     for fact in ("chat: no answer from app@127.0.0.99: ", f"chat: refused to prune {nodes[2].name}: prune_off: "):
         assert run.output.count(fact) == 1, run.output
+    assert run.output.count("Connection refused (a member also failed to connect)") == 1
     assert "[WARNING]" not in run.output
 
 

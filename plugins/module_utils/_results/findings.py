@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Iterator, Mapping, Optional
 
-from .._model.plan import Plan
+from .._model.plan import CONNECT, Plan
 from .._model.reasons import Reason
 from .._model.results import RefusalCause
 from .causes import causes, few
@@ -42,15 +42,24 @@ def without_findings(warnings: Iterable[str], result: Mapping[str, Any]) -> list
     """Return the warnings whose facts the result lacks. Each warning starts with ``topology 'name': ``."""
     refusals = result.get("refusal_causes", ())
     starts = [one["detail"] for one in refusals if one["reason"] == Reason.AWAITING_START and one["detail"]]
+    # A connect that failed because its node is unreachable quotes the cause that the report shows for that node.
+    unreachable = result.get("unreachable_nodes", {})
+    quoted = tuple(
+        f" {step['node']}: {step['reason']}"
+        for step in result.get("steps", ())
+        if (step["verb"], step["state"]) == (CONNECT, "failed")
+        and step["node"] in unreachable
+        and step["reason"].endswith(unreachable[step["node"]])
+    )
     known = {
         *result.get("reasons", ()),
-        *node_warnings(refusals, result.get("unreachable_nodes", {})),
+        *node_warnings(refusals, unreachable),
     }
 
     def is_in_result(text: str) -> bool:
         if text.startswith(PARTIAL_DISCOVERY):
             return result.get("status") == "partial"
         # A step that waits for a member to start has the same instructions as the refusal that follows it.
-        return text in known or any(f"{IS_UNDER_WAY}{todo}" in text for todo in starts)
+        return text in known or text.endswith(quoted) or any(f"{IS_UNDER_WAY}{todo}" in text for todo in starts)
 
     return [warning for warning in warnings if not is_in_result(warning.partition(": ")[2])]

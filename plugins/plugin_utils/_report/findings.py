@@ -26,7 +26,8 @@ class Finding(NamedTuple):
 
 def unreachable(reading: TopologyReading) -> Iterator[Finding]:
     for names, cause in causes(reading.unreachable):
-        yield Finding(f"no answer from {reading.few(names)}: {cause}", cause)
+        tried = "" if reading.failed_connects.isdisjoint(names) else " (a member also failed to connect)"
+        yield Finding(f"no answer from {reading.few(names)}: {cause}{tried}", cause)
 
 
 def refusals(reading: TopologyReading) -> Iterator[Finding]:

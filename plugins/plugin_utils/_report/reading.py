@@ -139,6 +139,7 @@ class TopologyReading:
     keeps_table: bool = False
     table: MemberList | None = None
     done: tuple[ActionRow, ...] = ()
+    failed_connects: frozenset[str] = frozenset()
 
     @cached_property
     def _display_names(self) -> Mapping[str, str]:
@@ -254,6 +255,11 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
         keeps_table=given.get("keeps_table") is True or table is not None,
         table=table,
         done=tuple(_done(given)),
+        failed_connects=frozenset(
+            _text(step.get("node"))
+            for step in map(_mapping, _list(given.get("steps")))
+            if (step.get("verb"), step.get("state")) == ("connect", "failed")
+        ),
         diagram=tuple(map(_text, _list(given.get("picture")))),
         knows_node=bool(_mapping(given.get("story")).get("nodes")),
     )

@@ -66,6 +66,7 @@ class Row(NamedTuple):
     observer: str = ""
     time: str = ""
     why: str = ""
+    preposition: str = "from"
 
 
 class Part(NamedTuple):
@@ -196,7 +197,8 @@ def _action(row: ActionRow, reading: TopologyReading) -> Row:
         if row.operation and row.reason in (Reason.MISSING, Reason.ISLAND)
         else clipped(explanation(row, reading), _LONGEST)
     )
-    return Row(word=row.verb.infinitive, node=reading.display_name(row.node), observer=observer, why=why)
+    node, preposition = reading.display_name(row.node), "via" if row.operation else "from"
+    return Row(word=row.verb.infinitive, node=node, observer=observer, why=why, preposition=preposition)
 
 
 def _event(event: EventRow, reading: TopologyReading) -> Row:
