@@ -62,7 +62,8 @@ def run_topologies(
             with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null), redirect_stderr(null):
                 run_in_threads(command, requests, send, restart_loops)
 
-        with ChildProcess(work) as child, events, supervising_runner():
+        child = ChildProcess(work)
+        with child, events, supervising_runner():
             results = dict(child.results())
     lost = (
         f"{child.killed_by or 'an error'} ended the process of all runs before this one was over; running again is"
