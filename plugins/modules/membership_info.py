@@ -107,7 +107,7 @@ islands:
   sample:
     - [chat@10.0.0.1, chat@10.0.0.2]
 refusal_causes:
-  description: The explanations of RV(refused). Nodes that are refused for the same cause share one entry.
+  description: The explanations of the refusals in RV(plan). Nodes that are refused for the same cause share one entry.
   returned: always
   type: list
   elements: dict
