@@ -292,10 +292,12 @@ def _is_set_aside(given: Mapping[str, Any]) -> bool:
 
 
 def _lines(value: Any, action: str = "") -> Iterator[ActionRow]:
-    for line in _list(value):
-        if isinstance(line, Mapping):
-            kind = action or _text(line.get("action"))
-            yield ActionRow(kind, *(_text(line.get(key)) for key in ("node", "observer", "reason", "operation")))
+    return (_row(line, action) for line in _list(value) if isinstance(line, Mapping))
+
+
+def _row(line: Mapping[str, Any], action: str) -> ActionRow:
+    kind = action or _text(line.get("action"))
+    return ActionRow(kind, *(_text(line.get(key)) for key in ("node", "observer", "reason", "operation")))
 
 
 def _refusals(given: Mapping[str, Any]) -> Iterator[ActionRow]:
@@ -315,7 +317,7 @@ def _done(given: Mapping[str, Any]) -> Iterator[ActionRow]:
     finished: dict[ActionRow, None] = {}
     begun = {}
     for step in map(_mapping, _list(given.get("steps"))):
-        row = next(_lines([step], _text(step.get("verb"))))._replace(reason="")
+        row = _row(step, _text(step.get("verb")))._replace(reason="")
         if row.operation and (row.action, row.node) in changed:
             # A learner is in the table at once, although its step stays pending until it has a vote.
             is_added = step.get("state") == "pending" and row.operation == Operation.ADD_LEARNER
