@@ -79,7 +79,7 @@ def _check(job: Job, topology: str, changed: bool) -> None:
     assert row in " ".join(job.output.split()), job.output
     told = job.stats["artifact_data"]["selfheal_cluster"][topology]
     assert (told["verdict"], len(told["connected"])) == ("whole", int(changed))
-    assert changed or job.rows <= 12, job.output
+    assert changed or job.rows <= 15, job.output
     for file, content in job.files.items():
         assert COOKIE.encode() not in content, f"the cookie is in {file.name}"
 

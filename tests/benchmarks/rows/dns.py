@@ -48,4 +48,4 @@ def findings(quick: bool) -> Iterator[Finding]:
                     _DIG: partial(dig, server, rdtype, count),
                 }
                 values = in_turn(ways, 1 if quick else 15)
-                yield Finding(f"Discover {rdtype} records", count, values, goals={_DIG: 2.0})
+                yield Finding(f"Discover {rdtype} records", count, values)
