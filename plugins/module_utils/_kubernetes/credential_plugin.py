@@ -273,7 +273,7 @@ class _PluginRun(NamedTuple):
 
     @property
     def token(self) -> Optional[str]:
-        """The token, if there is nothing else. A certificate is not kept: its refusal may look like any fault."""
+        """The token, if it is the only credential. A rejected certificate is hard to detect, so none is reused."""
         user = self.answer.result().user if self.answer.done() and not self.answer.exception() else {}
         return user["token"].strip() if set(user) == {"token"} else None
 

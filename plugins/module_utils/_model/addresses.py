@@ -120,12 +120,12 @@ def why_no_host(ip: Ip) -> Optional[str]:
     if version == 6 and not _is_in(number, _MAPPED):
         if number >> 118 == 0x3FA:
             return "a link-local address leads nowhere without its zone"
-        nobody = not number or number >> 120 == 0xFF
+        is_not_unicast = not number or number >> 120 == 0xFF
     else:
         number &= _IPV4
-        nobody = number in (0, _IPV4) or number >> 28 == 0xE
+        is_not_unicast = number in (0, _IPV4) or number >> 28 == 0xE
     # Unspecified, multicast, broadcast. DNS filters answer a blocked name with 0.0.0.0 or ::
-    return "no host has this address" if nobody else None
+    return "no host has this address" if is_not_unicast else None
 
 
 def usable(texts: Sequence[str]) -> Sequence[str]:

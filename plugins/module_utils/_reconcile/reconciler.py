@@ -80,7 +80,7 @@ class Reconciler:
         self._poll_source = poll
         self._state = state or TopologyState(topology)
         self._executor = Executor(driver, self._state)
-        self._nodes: Sequence[Node] = ()  # to observe: those of the last discovery that was not empty
+        self._nodes: Sequence[Node] = ()  # from the last non-empty discovery; observed if the next is empty
 
     async def inspect(self) -> None:
         self.driver.start_run()

@@ -44,7 +44,7 @@ _LEAVE_AND_COME_BACK = block(
     _LEFT,
 )
 """Drops all links of a member, and later reconnects it to a former peer in case the run was killed or the member
-left only after the run. That changes nothing if the member is linked by then. The value is that of ``LEAVE``."""
+left only after the run. That changes nothing if the member is linked by then. It returns what ``LEAVE`` returns."""
 _NET_SETUP = 8.0
 """Seconds: connect_node to a host that drops packets blocks for net_setuptime, which is 7 by default."""
 _ALONE = 5.0

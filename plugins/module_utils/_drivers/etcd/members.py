@@ -87,7 +87,7 @@ class EtcdMembers:
         return peer_url_of(members, host, ports.peer)
 
     def own_nodes(self, member: Member, desired: Sequence[Node]) -> list[Node]:
-        """Return where a member may respond. Its client URL may be that of a proxy."""
+        """Return where a member may respond. Its client URL may point to a proxy."""
         if not member.clients or not member.hosts:
             return []
         usual = () if all(node.known_port for node in desired) else (CLIENT_PORT,)
