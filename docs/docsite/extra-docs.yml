@@ -12,7 +12,6 @@ sections:
   - title: When something is wrong
     toctree:
       - troubleshooting
-      - messages
       - glossary
   - title: Sources and policy
     toctree:

@@ -469,7 +469,7 @@ steps:
       progress: ""
 refused:
   description: Actions that are necessary and were not allowed, each with the reason in one word. The guide
-    R(Messages,ansible_collections.selfheal.cluster.docsite.messages) explains each word, and RV(refusal_causes) has
+    R(Troubleshooting,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each word, and RV(refusal_causes) has
     the details.
     For C(operation) see RV(steps[].operation).
   returned: always

@@ -25,7 +25,7 @@ from .._model.suggestions import nearest
 from .causes import few, natural
 
 DOCUMENTATION = "https://github.com/selfheal/cluster/blob/main/docs/docsite/rst"
-CONVERGE, STRATEGIES, REFUSED = "policy.rst#what-a-round-does", "strategies.rst", "messages.rst#refused"
+CONVERGE, STRATEGIES, REFUSED = "policy.rst#what-a-round-does", "strategies.rst", "troubleshooting.rst#refused"
 """The pages that are linked here; drivers name their own."""
 _MOST_ATTRIBUTES = 4
 _LONGEST_ATTRIBUTE = 63

@@ -38,8 +38,8 @@ def interface_of(root):
     guides = root / "docs/docsite/rst"
     code = "".join(file.read_text() for file in root.glob("plugins/plugin_utils/**/*metrics.py"))
     found["metrics"] = set(re.findall(r'^(?:    |_(?:TIME|ABSENT) = )"(\w+)"(?:: "|$)', code, re.MULTILINE))
-    words = "".join(file.read_text() for file in guides.glob("messages.rst"))
-    found["reasons, verdicts and events"] = set(re.findall(r"^   \* - ``(\w+)``$", words, re.MULTILINE))
+    words = "".join(file.read_text() for file in guides.glob("troubleshooting.rst"))
+    found["reasons, verdicts and events"] = set(re.findall(r"^``(\w+)``  ", words, re.MULTILINE))
     return found
 
 
