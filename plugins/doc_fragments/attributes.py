@@ -10,8 +10,8 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 attributes:
   platform:
-    description: Platforms that the module runs on. It talks to the members over the network, usually from the control
-      node.
+    description: Platforms that the module runs on. It reaches the members over the network, usually from the
+      controller.
     support: full
     platforms: posix
 """
@@ -32,10 +32,10 @@ attributes:
       controller.
     support: full
     details:
-      - On a local connection with the Python that runs Ansible, the work is done in Ansible's own process. That saves
-        the second that it takes to pack a module and to start it, and writes no line to the system's log.
-      - With C(become), C(async), C(timeout), C(environment) or another C(ansible_python_interpreter), on every other
-        connection, and on macOS, it runs as a module.
+      - On a local connection that uses Ansible's own Python, the task runs inside the Ansible process. This saves about
+        a second of module startup and writes nothing to the system log.
+      - It runs as an ordinary module with C(become), C(async), C(timeout), C(environment) or a different
+        C(ansible_python_interpreter), on any other connection, and on macOS.
   async:
     description: Supports being used with the C(async) keyword.
     support: full

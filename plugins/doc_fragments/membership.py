@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the modules that look at members share: the driver's options and the policy, once."""
+"""Documentation of the options that the membership modules share: driver, state directory and policy."""
 
 from __future__ import annotations
 
@@ -11,18 +11,19 @@ class ModuleDocFragment:
 options:
   driver:
     description:
-      - How the actual membership is read and changed.
-      - V(erlang) talks to every member at once over the Erlang distribution protocol, as a hidden node.
-      - V(ejabberd) does the same, and reads and changes the membership that ejabberd itself keeps.
-      - V(etcd) reads and changes the list of members that etcd itself keeps, over its JSON gateway.
-      - V(rabbitmq) reads and changes the membership that RabbitMQ keeps, over the Erlang distribution protocol.
-      - V(exec) runs the commands in O(list_nodes), O(connect) and O(disconnect) where the module runs, for any other
-        system.
+      - The kind of cluster, which determines how its membership is read and changed.
+      - V(erlang) manages the links between Erlang or Elixir nodes. It connects to all members as a hidden node, over
+        the Erlang distribution protocol.
+      - V(ejabberd) manages the members of an ejabberd cluster, over the Erlang distribution protocol.
+      - V(etcd) manages the member list of an etcd cluster, over etcd's JSON gateway.
+      - V(rabbitmq) manages the members of a RabbitMQ cluster, over the Erlang distribution protocol.
+      - V(exec) manages any other system. It runs the commands in O(list_nodes), O(connect) and O(disconnect) on the
+        host where the module runs.
     type: str
     default: erlang
   driver_config:
     description:
-      - The options of the driver. An option that the chosen O(driver) does not have is an error.
+      - The options of the driver. An option that the chosen O(driver) does not support is an error.
       - V(erlang) takes C(cookie), C(cookie_file), C(epmd_port), C(mesh_only), C(node_name), C(parallel), C(port),
         C(preset), C(timeout), C(tls) and C(transport).
       - V(ejabberd) takes C(cookie), C(cookie_file), C(epmd_port), C(node_name), C(parallel), C(port), C(timeout),
@@ -38,30 +39,30 @@ options:
     suboptions:
       backup:
         description:
-          - For V(etcd). A folder on the host where the module runs. Before the first change of a run a snapshot of all
-            that the cluster has is saved there, for its owner alone. Without a snapshot nothing is changed.
+          - For V(etcd). A directory for snapshots, on the host where the module runs. Before the first change of a run,
+            an etcd snapshot is saved there, readable only by its owner. If the snapshot fails, nothing is changed.
         type: path
       backup_keep:
         description:
-          - For V(etcd). How many snapshots of this topology stay there. The default is V(3).
+          - For V(etcd). How many snapshots of this topology to keep in O(driver_config.backup). The default is V(3).
         type: int
       backup_timeout:
         description:
-          - For V(etcd). The time limit of a snapshot. The default is V(10m).
+          - For V(etcd). The timeout for saving a snapshot. The default is V(10m).
         type: str
       client_port:
         description:
           - For V(etcd). The port on which the members serve clients. It overrides the ports of the nodes.
-          - The default is the port of each node, or else V(2379).
+          - The default is the discovered port of each node, or V(2379) if the node has none.
         type: int
       cookie:
         description:
-          - For V(erlang), V(ejabberd) and V(rabbitmq). The cookie of the cluster. Ansible masks its text in all output,
-            even where it is part of a node's name. A cookie of fewer than 6 characters makes the output hard to read,
-            which is a warning.
-          - Whitespace around it, such as a final line end, does not matter. Quote a cookie that looks like a number.
-          - Without it and without O(driver_config.cookie_file) it is read from C(~/.erlang.cookie), or from
-            C($XDG_CONFIG_HOME/erlang/.erlang.cookie).
+          - For V(erlang), V(ejabberd) and V(rabbitmq). The Erlang cookie of the cluster. Ansible masks the cookie in
+            all output, even inside a node's name. A cookie shorter than 6 characters can therefore garble the output,
+            and causes a warning.
+          - Leading and trailing whitespace is ignored. Quote a cookie that looks like a number.
+          - If neither this option nor O(driver_config.cookie_file) is set, the cookie is read from C(~/.erlang.cookie)
+            or C($XDG_CONFIG_HOME/erlang/.erlang.cookie).
         type: str
       cookie_file:
         description:
@@ -70,7 +71,8 @@ options:
         type: path
       down_path:
         description:
-          - For V(exec). The same as O(driver_config.path), for the members that the cluster itself reports unreachable.
+          - For V(exec). A JMESPath expression like O(driver_config.path) that selects the members that the cluster
+            reports as unreachable.
         type: str
       epmd_port:
         description:
@@ -79,51 +81,51 @@ options:
         type: int
       format:
         description:
-          - For V(exec). What O(list_nodes) prints, V(lines) with one name each, or one V(json) document.
+          - For V(exec). The output format of O(list_nodes), V(lines) for one name per line or V(json) for one JSON
+            document.
           - The default is V(lines).
         type: str
       grow:
         description:
-          - For V(rabbitmq). Whether a node that has joined is given a copy of each quorum queue and stream. The default
-            is V(false).
+          - For V(rabbitmq). Whether to add a replica of every quorum queue and stream on a node after it has joined.
+            The default is V(false).
         type: bool
       lost:
         description:
-          - For V(etcd). The ids of members whose data is gone, as C(etcdctl member list) has them. It is your word for
-            that.
-          - Such a member is removed if it is dead, although the source lists its server, and that server is added
-            anew. Take its id out after that.
+          - For V(etcd). The IDs of members that have lost their data, as shown by C(etcdctl member list). The driver
+            does not verify that the data is lost.
+          - If such a member is dead, it is removed even though the source lists its server, and the server is added
+            again as a new member. Afterwards, delete the ID from this list.
         type: list
         elements: str
       mesh_only:
         description:
-          - For V(erlang). Whether links alone count even if the members keep a member table, that of RabbitMQ or that
-            of a Mnesia which several nodes share. There a link does not decide who is a member. So by default no such
-            node is made to leave, RabbitMQ's nodes are not connected, and a cluster in which all links exist is not
-            called whole.
-          - Do not set it for a RabbitMQ cluster. A prune would cut its links, and RabbitMQ stays partitioned after
-            that.
+          - For V(erlang). Whether to manage links even if the nodes also keep a member table, as RabbitMQ and a shared
+            Mnesia database do. In such a cluster, links do not determine membership. By default the driver therefore
+            disconnects none of these nodes, does not connect RabbitMQ nodes, and does not report the cluster as
+            C(whole).
+          - Do not set it for a RabbitMQ cluster. A prune would cut links and leave RabbitMQ partitioned.
           - The default is V(false).
         type: bool
       node_name:
         description:
-          - For V(erlang), V(ejabberd) and V(rabbitmq). The name that the driver itself uses at the members, such as
-            V(ansible@10.0.0.5). Set it only for members that accept certain names only. One run at a time can use it,
-            and it stays in the members' atom tables.
-          - By default each member gives the driver a name. This adds no atom, and any number of runs can connect at
-            once.
+          - For V(erlang), V(ejabberd) and V(rabbitmq). The node name under which the driver connects to the members,
+            such as V(ansible@10.0.0.5). Set it only if the members accept a fixed list of names. Only one run at a time
+            can use the name, and it stays in the members' atom tables.
+          - By default each member assigns the driver a dynamic name. This adds no atom, and any number of runs can
+            connect at once.
         type: str
       parallel:
         description:
-          - For V(erlang), V(ejabberd), V(exec) and V(rabbitmq). How many members are connected to, or how many commands
-            run, at the same time.
+          - For V(erlang), V(ejabberd), V(exec) and V(rabbitmq). The maximum number of members to contact, or commands
+            to run, at the same time.
           - The default is V(16) with V(exec), otherwise V(64).
         type: int
       path:
         description:
-          - For V(exec). Required with O(driver_config.format=json). Where the names of the members are in the output,
-            as a JMESPath expression that gives a list of strings, such as C(members[*].name). Members that the cluster
-            itself reports unreachable belong to O(driver_config.down_path) instead.
+          - For V(exec). Required with O(driver_config.format=json). A JMESPath expression that selects the member names
+            from the output as a list of strings, such as C(members[*].name). Use O(driver_config.down_path) for members
+            that the cluster reports as unreachable.
         type: str
       password:
         description:
@@ -131,56 +133,56 @@ options:
         type: str
       peer_port:
         description:
-          - For V(etcd). The port on which a member that joins will listen for the others. It overrides the peer
-            ports of the nodes.
-          - The default is the node's own C(peer_port). Without one it is V(2380), or for a node with another client
-            port than 2379, as far from that port as it is on the members.
+          - For V(etcd). The port on which a new member will listen for its peers. It overrides the peer ports of the
+            nodes.
+          - The default is the node's own C(peer_port), or else V(2380). If the node's client port is not 2379, the
+            default is that port plus the offset between client port and peer port on the existing members.
         type: int
       port:
         description:
-          - For V(erlang), V(ejabberd) and V(rabbitmq). The distribution port of all members, if they listen on a fixed
-            one. Then no port mapper is asked. It overrides the ports of the nodes.
+          - For V(erlang), V(ejabberd) and V(rabbitmq). The distribution port, if all members listen on the same fixed
+            port. The port mapper is then not queried. It overrides the ports of the nodes.
         type: int
       preset:
         description:
-          - For V(erlang). V(ejabberd) is the old name of O(driver=ejabberd).
+          - For V(erlang). The value V(ejabberd) selects O(driver=ejabberd). It is kept for compatibility.
         type: str
       reversible:
         description:
-          - For V(exec). Whether O(connect) brings back a live member that O(disconnect) removed. Then live members may
-            be pruned, unless O(policy.prune_live) is false.
+          - For V(exec). Whether O(connect) can bring back a live member that O(disconnect) removed. If so, live members
+            may be pruned, unless O(policy.prune_live) is false.
           - The default is V(false).
         type: bool
       timeout:
         description:
-          - For V(erlang), V(ejabberd), V(etcd), V(exec) and V(rabbitmq). With V(exec), the time in which a command
-            has to end, V(10s) by default.
-          - Otherwise the time in which a member has to accept the connection and authenticate, and again to answer a
-            call, V(5s) by default. A call that connects members may take 8 seconds more.
+          - For V(erlang), V(ejabberd), V(etcd), V(exec) and V(rabbitmq). With V(exec) it is the timeout for each
+            command, V(10s) by default.
+          - With the other drivers it is the timeout for connecting and authenticating to a member, and separately for
+            each call, V(5s) by default. A call that connects members gets 8 more seconds.
         type: str
       tls:
         description:
-          - For V(erlang), V(ejabberd), V(etcd) and V(rabbitmq). The options of TLS, for nodes of Erlang that run with
-            C(-proto_dist inet_tls) and for an etcd that serves its clients by https. Without it TLS is not used. V({})
-            means TLS with all of its defaults.
+          - For V(erlang), V(ejabberd), V(etcd) and V(rabbitmq). The TLS settings, for Erlang nodes that run with
+            C(-proto_dist inet_tls) and for etcd members that serve clients over HTTPS. If it is not set, TLS is not
+            used. V({}) enables TLS with the default settings.
         type: dict
         suboptions:
           ca_cert:
             description:
-              - A file with the certificates of the authorities that may sign a member's certificate, in PEM.
-              - By default the authorities of the system are trusted.
+              - A PEM file with the CA certificates that verify the members' certificates.
+              - The default is the trust store of the operating system.
             type: path
           check_hostname:
             description:
-              - Whether a member's certificate has to be valid for the host in the member's name, the part after the
-                C(@).
+              - Whether a member's certificate must be valid for the host in the member's name. For an Erlang node, that
+                is the part after the C(@).
               - It has no effect with O(driver_config.tls.validate_certs=false).
             type: bool
             default: true
           client_cert:
             description:
-              - A file with the driver's own certificate and those between it and the authority. It is needed if the
-                members demand one (C(fail_if_no_peer_cert)).
+              - A file with the driver's client certificate and any intermediate certificates. It is needed if the
+                members require client certificates (C(fail_if_no_peer_cert) in Erlang).
             type: path
           client_key:
             description:
@@ -194,206 +196,214 @@ options:
             default: true
       transitive:
         description:
-          - For V(exec). Whether one connect between two parts of the cluster merges them. Otherwise each missing link
-            is made alone.
-          - It also means that a removal on one member spreads to the others. A prune runs on one member first, and on
-            the others only if they still list the node 3 seconds later.
+          - For V(exec). Whether a single connect between two parts of the cluster merges them. Otherwise O(connect)
+            runs for each missing link.
+          - It also declares that a removal on one member spreads to the others. O(disconnect) then runs on one member
+            first, and on the others only if they still list the node 3 seconds later.
           - The default is V(false).
         type: bool
       transport:
         description:
-          - For V(erlang), V(ejabberd) and V(rabbitmq). How a member is reached.
-          - V(direct) is a connection to its address. V(port_forward) goes through the Kubernetes API server to its pod,
-            for a control host that cannot reach the network of the pods. It needs O(strategy=kubernetes), whose options
-            name that server, and the Python library websockets, version 15 or newer.
+          - For V(erlang), V(ejabberd) and V(rabbitmq). How the driver reaches a member.
+          - V(direct) connects to the member's address. V(port_forward) connects to its pod through the Kubernetes API
+            server, for a controller that cannot reach the pod network. It requires O(strategy=kubernetes), whose API
+            server it uses, and the Python library websockets 15 or newer.
           - The default is V(direct).
         type: str
       unsettled_path:
         description:
-          - For V(exec). The same as O(driver_config.path), for members that are listed and neither in nor out, such as
-            those that Serf calls C(leaving). They are never pruned. If one stays so for more than some seconds, this is
-            refused as C(unsteady).
+          - For V(exec). A JMESPath expression like O(driver_config.path) that selects members in transition, such as
+            those that Serf calls C(leaving). They are never pruned. A member that stays in transition for more than a
+            few seconds is reported as refused with the reason C(unsteady).
         type: str
       username:
         description:
-          - For V(etcd). A user with the role C(root), if the members have users.
+          - For V(etcd). The name of a user with the role C(root). It is needed if authentication is enabled.
         type: str
   connect:
     description:
-      - With O(driver=erlang), the call that connects an observer to a node, C([module, function, args]). The node's
-        name is appended to the args. A string is an atom, and a dictionary with the one key C(binary) or C(charlist) is
-        of that type. By default the driver uses its own safe way.
-      - With O(driver=exec), and required there, the command that connects an observer to a node, as a list of its
-        words. C({observer}), C({observer_address}), C({observer_port}), C({node}), C({node_address}) and
-        C({node_port}) are replaced. It runs without a shell.
+      - How to connect two nodes. The observer is the member on which the call or command acts, and the node is its new
+        peer.
+      - With O(driver=erlang) it is an optional call, C([module, function, args]), that replaces the driver's built-in
+        method. The node's name is appended to the arguments. A string becomes an atom. A dictionary with the single key
+        C(binary) or C(charlist) becomes a value of that type.
+      - With O(driver=exec) it is a required command, given as a list of arguments and run without a shell. The
+        placeholders C({observer}), C({observer_address}), C({observer_port}), C({node}), C({node_address}) and
+        C({node_port}) are replaced.
     type: list
     elements: raw
   disconnect:
     description:
-      - The call or command that disconnects an observer from a node, in the form of O(connect).
+      - The call or command that disconnects an observer from a node, in the same format as O(connect).
     type: list
     elements: raw
   list_nodes:
     description:
-      - The call or command that lists an observer's peers, in the form of O(connect). Nothing is appended to a call,
-        and a command cannot use C({node}), C({node_address}) and C({node_port}).
+      - The call or command that lists an observer's peers, in the same format as O(connect). No node name is appended
+        to a call, and a command cannot use C({node}), C({node_address}) or C({node_port}).
     type: list
     elements: raw
   memory:
     description:
-      - The folder in which the runs of this topology remember what those before them saw and did, on the host where the
-        module runs. It holds names and times, and no secrets. Only its owner can read it.
-      - Left out it is C($SELFHEAL_CLUSTER_MEMORY), or C(selfheal.cluster) in Ansible's home, C(~/.ansible) or
-        C($ANSIBLE_HOME), for a topology that has a name. V(false) is no memory.
-      - A folder that cannot be used is a warning, and the run goes on without a memory. No member of etcd or RabbitMQ
-        is removed then.
+      - The state directory, on the host where the module runs. Runs that share it share a lock, pauses, the time since
+        which a node is missing, and recent and pending changes. It contains no secrets, and only its owner can read it.
+      - For a topology that has a name, the default is C($SELFHEAL_CLUSTER_MEMORY), or else C(selfheal.cluster) in
+        Ansible's home directory (C($ANSIBLE_HOME) or C(~/.ansible)). V(false) turns stored state off.
+      - If the directory cannot be used, the run warns and continues without stored state. It then removes no member of
+        etcd or RabbitMQ.
     type: str
   paused_until:
     description:
-      - A time before which runs look at the cluster and change nothing, such as V(2027-01-24) or
-        V(2027-01-24 18:00 +01:00). Without a zone it is UTC. What they would do is refused as C(paused).
-      - Of this and a pause that M(selfheal.cluster.membership_pause) made, the later one counts.
+      - Pauses changes until this time, such as V(2027-01-24) or V(2027-01-24 18:00 +01:00). The default time zone is
+        UTC. Runs still read the cluster, and refuse each change with the reason C(paused).
+      - If M(selfheal.cluster.membership_pause) has also set a pause, the pause that ends later applies.
     type: str
   policy:
     description:
-      - What a plan may do. Each refusal is in the result, with its reason, and is a warning.
+      - The limits on what a run may change. Each refused action causes a warning and appears in the result with its
+        reason.
       - A key that the chosen O(driver) does not use gives a warning.
     type: dict
     default: {}
     suboptions:
       accept_loss:
         description:
-          - With O(driver=rabbitmq) and O(driver=ejabberd), patterns of what may be lost with a member, such as
-            V(queue:shop/orders), V(stream:*) and V(table:archive). Anything else of which no other member has a copy
-            keeps it in the cluster.
+          - With O(driver=rabbitmq) and O(driver=ejabberd), patterns for the data that may be lost when a member is
+            removed, such as V(queue:shop/orders), V(stream:*) or V(table:archive). A member that holds the only replica
+            of any other data is not removed.
         type: list
         elements: str
         default: []
       absent_for:
         description:
-          - For how long complete discoveries have to miss a node before it may be pruned, in seconds or as V(10m) or
-            V(1d), seven days at most. The time
-            between two discoveries counts as at most a third of it, and an answer from a cache does not count. Before
-            that time the prune is refused as C(not_yet).
-          - They are counted over all runs that have the same O(memory), also over runs that only read. Without a memory
-            they are counted within one run. So more than some seconds need a loop (C(duration)) there.
-          - The default is 600 with O(driver=etcd) and O(driver=rabbitmq). Otherwise it is 300 for members that are
-            alive with the strategies over DNS, O(strategy=dns), O(strategy=dns_srv), O(strategy=kubernetes_dns) and
-            O(strategy=kubernetes_dns_srv), whose answers may lack members that run, and 0 for all others.
-          - V(0) declares that each answer of the source is the whole list.
+          - How long a node must be missing from complete discoveries before it may be pruned. Give seconds or a
+            duration such as V(10m), up to seven days. Until then the prune is refused with the reason C(not_yet).
+          - A gap between two discoveries counts for at most a third of this time. Cached answers do not count.
+          - The time adds up across all runs that share the state directory (O(memory)), including read-only runs.
+            Without a state directory it counts within one run only, so a value above a few seconds requires a loop
+            (C(duration)).
+          - The default is 600 seconds with O(driver=etcd) and O(driver=rabbitmq). With other drivers it is 300 seconds
+            for live members under O(strategy=dns), O(strategy=dns_srv), O(strategy=kubernetes_dns) and
+            O(strategy=kubernetes_dns_srv), because a DNS answer may omit running members. In all other cases it is 0.
+          - V(0) declares that every answer of the source lists all nodes.
         type: str
       allow_empty:
         description:
-          - Whether an empty complete discovery may prune the members that are known from an earlier round.
+          - Whether a complete discovery that lists no nodes may prune the members that are known from an earlier round.
         type: bool
         default: false
       confirmation_interval:
         description:
-          - The time between two of the discoveries that O(policy.confirmations) requires, a day at most.
+          - The time between the discoveries that O(policy.confirmations) requires, up to one day.
         type: str
         default: "2"
       confirmations:
         description:
-          - How many complete discoveries in a row have to miss a node before it is pruned, 1 to 100.
+          - How many consecutive complete discoveries must omit a node before it is pruned, from 1 to 100.
         type: int
         default: 2
       drain:
         description:
-          - With O(driver=etcd) and O(driver=rabbitmq), whether a member that runs may be removed, which
-            O(policy.prune_live) has to allow too. It hands over what it leads, and goes last, if the others have a
-            quorum without it.
+          - With O(driver=etcd) and O(driver=rabbitmq), whether a running member may be removed. O(policy.prune_live)
+            must allow it too. The member first transfers any leadership. It is removed last, and
+            only if the remaining members have a quorum.
         type: bool
         default: false
       fence:
         description:
-          - Whether a live node that is pruned is also kept out, even if its own code tries to reconnect. Its cookie is
-            changed before it leaves, to one that is derived from the cluster's cookie and its name. A run with this
-            option lets it in again once discovery lists it.
-          - It works only with O(driver=erlang) and its own way to disconnect.
+          - Whether to keep a pruned live node out, even if its own code tries to reconnect. Before the node is
+            disconnected, its cookie is changed to one derived from the cluster's cookie and the node's name. Once the
+            source lists the node again, a run with this option lets it back in.
+          - It works only with O(driver=erlang), and not with a custom O(disconnect) call.
         type: bool
         default: false
       max_prune:
         description:
-          - How many members may be pruned at once. It is a count, or a percentage of the members in O(policy.scope),
-            rounded down but at least 1. If more would go, none is pruned. V(0) and V(0%) allow none.
-          - What any run with the same O(memory) pruned within the last 5 minutes counts too.
+          - The maximum number of members to prune at once. Give a count, or a percentage of the members in
+            O(policy.scope), which is rounded down to no less than 1. If more members are due for pruning, none is
+            pruned. V(0) and V(0%) forbid all prunes.
+          - Members pruned in the last 5 minutes by any run that shares the state directory (O(memory)) count towards
+            the limit.
         type: str
         default: 34%
       min_nodes:
         description:
-          - How many members have to be left after pruning, 0 to 1000000. All members count, desired or not, except
-            those that others report unreachable.
+          - The minimum number of members that must remain after pruning, from 0 to 1000000. Every member counts,
+            whether or not the source lists it, unless other members report it as unreachable.
         type: int
         default: 1
       min_tolerance:
         description:
-          - With O(driver=etcd) and O(driver=rabbitmq), how many voters may still fail after a member that runs was
-            removed, 0 to 1000. Quorum itself is never given up.
+          - With O(driver=etcd) and O(driver=rabbitmq), how many voter failures the cluster must still tolerate after a
+            running member is removed, from 0 to 1000. Even with 0, no removal may cost the cluster its quorum.
         type: int
         default: 0
       on_unreachable:
         description:
-          - What follows if a desired node is ready and gives no answer. V(warn) is a warning. V(fail) fails the task,
-            after everything else is done.
+          - What to do if the source lists a node as ready but the node is unreachable. V(warn) prints a warning.
+            V(fail) fails the task after all other work is done.
         type: str
         default: warn
         choices: [warn, fail]
       protect:
         description:
-          - Patterns of names that are never pruned, such as V(chat@10.0.0.*). Letter case and a final dot do not
-            matter, and a pattern without C(@) also matches the host of a name.
-          - A pattern that can match no valid name is an error.
+          - Patterns for the names of members that are never pruned, such as V(chat@10.0.0.*). Case and a trailing dot
+            are ignored. A pattern without C(@) also matches the host part of a name.
+          - A pattern that cannot match any valid name is an error.
         type: list
         elements: str
         default: []
       prune:
         description:
-          - Whether to prune at all.
+          - Whether to prune members that the source does not list. With V(false), runs only connect nodes.
         type: bool
         default: true
       prune_live:
         description:
-          - Whether members that are alive may be pruned. Otherwise only members that the cluster itself reports
-            unreachable may be.
+          - Whether live members may be pruned. If false, only members that the cluster reports as unreachable are
+            pruned.
           - The default is V(true) if the driver can undo a disconnect, otherwise V(false).
         type: bool
       prune_unauthoritative:
         description:
-          - Whether a strategy that cannot list every node may prune. V(gossip) is the only one.
+          - Whether to prune even if the strategy may miss running nodes. This applies only to V(gossip).
         type: bool
         default: false
       scope:
         description:
-          - Patterns of the names that may be pruned, with C(*), C(?) and C([...]). Upper and lower case differ.
-          - The default is C(<node_basename>@*), and with O(config.node_basename_label) that of each basename found.
-            Without either nothing is pruned until it is set. With O(driver=etcd) and O(driver=rabbitmq) it is all
-            members.
+          - Patterns for the names of members that may be pruned. They are case-sensitive and may use C(*), C(?) and
+            C([...]).
+          - With O(driver=etcd) and O(driver=rabbitmq) the default is all members. Otherwise it is C(<node_basename>@*),
+            for each discovered basename if O(config.node_basename_label) is set. If there is no basename, nothing is
+            pruned until you set a scope.
         type: list
         elements: str
       silent_is_dead:
         description:
-          - With O(driver=rabbitmq), whether a member that gives no answer, and that no other one is connected with,
-            counts as dead although its host does not say so, such as that of a deleted virtual machine.
+          - With O(driver=rabbitmq), whether an unresponsive member counts as dead when no other member is connected to
+            it, even though its host cannot confirm that it has stopped. A deleted virtual machine is a typical case.
         type: bool
         default: false
 """
 
-    # For the modules that return the views
+    # For the modules that return a verdict and the members' views
     VIEWS = r"""
 options:
   fail_on:
     description:
-      - The verdicts that make the task fail once all else is done. Its result is complete all the same.
-      - The words are V(discovery_failed), V(no_node_answers), V(empty), V(partitioned), V(no_quorum), V(split),
-        V(changing), V(not_whole) and V(whole). All that hold count, not only the first one, so that V(not_whole) also
-        means a cluster that is split. V(busy) is a run that changed nothing since another one was changing the cluster.
-      - A failed discovery, and a cluster in which no node answers, fail the task in any case.
+      - The verdicts that make the task fail. The run still does all its work and returns the full result.
+      - The values are V(discovery_failed), V(no_node_answers), V(empty), V(partitioned), V(no_quorum), V(split),
+        V(changing), V(not_whole) and V(whole). Every verdict that applies is checked, not only the main one, so
+        V(not_whole) also matches a split cluster.
+      - V(busy) matches a run that changed nothing because another run held the lock.
+      - The task always fails if the discovery fails or no node responds.
     type: list
     elements: str
     default: []
   full:
     description:
-      - Whether all views are returned if the cluster is large. Otherwise only those that differ from the whole are.
+      - Whether to return every member's view in a cluster of more than 50 members. By default such a cluster returns
+        only the views that do not list all other members.
     type: bool
     default: false
 """

@@ -2,21 +2,22 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep a cluster whole: discover, compare, connect what is missing and prune what no longer belongs."""
+"""The module that connects missing nodes to a cluster and prunes members that the source does not list."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: membership
-short_description: Connect the nodes that are missing in a cluster, and prune those that no longer belong
+short_description: Connect missing nodes to a cluster and prune members that no longer belong
 version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Discovers the nodes that should be in the cluster, reads the view of every member, connects what is missing,
-    prunes what no longer belongs, and reads again, for up to O(max_rounds) rounds.
-  - A failed or doubtful discovery never removes a member. Only a complete discovery, confirmed, inside the limits of
-    O(policy), prunes.
+  - Discovers the nodes that should be in the cluster and reads each member's view, which is its list of peers. It then
+    connects the missing nodes, prunes (removes) the members that the source does not list, and checks the result. This
+    repeats for up to O(max_rounds) rounds.
+  - A failed or doubtful discovery never removes a member. A member is pruned only after a complete, confirmed
+    discovery, and only within the limits of O(policy).
 extends_documentation_fragment:
   - selfheal.cluster.discovery
   - selfheal.cluster.membership
@@ -27,36 +28,36 @@ extends_documentation_fragment:
 options:
   lock_timeout:
     description:
-      - How long to wait for another run that has the same O(memory) and changes the cluster. After that this
-        run ends without a change and does not fail. RV(reasons) names the other run.
+      - How long to wait for the lock while another run with the same state directory (O(memory)) is changing the
+        cluster. On timeout, this run ends without changes and does not fail. RV(reasons) names the other run.
     type: str
     default: "30"
   max_rounds:
     description:
-      - How many rounds may be made until the cluster has converged.
+      - The maximum number of rounds in one run. A round reads the cluster, plans, and applies the plan.
     type: int
     default: 5
   memory_settle:
     description:
-      - For a cluster that keeps a table of its members, such as that of O(driver=etcd). A change that got no answer may
-        be carried out later, so nothing else is changed until it is known what became of it. With this option you say
-        that nothing will come of it any more.
+      - For clusters with a member table, such as etcd. A membership change that got no response may still take effect
+        later, so all further changes are blocked until its outcome is known. Set this option to declare that the
+        pending change will not take effect, which lifts the block.
     type: bool
     default: false
   duration:
     description:
-      - How long to continue after the first run of up to O(max_rounds) rounds, such as V(1h), with a run every
-        O(interval). The connections to the members stay open in between.
-      - With V(0) there is one run. In check mode there is always only one.
-      - A failed discovery, or a cluster in which no node answers, does not end the loop. The task fails if this is the
-        state at the end.
-      - Each event is shown on the standard error as it happens, if the task runs on the control host itself without
-        C(become) and without C(async).
+      - How long to keep running as a loop after the first run, such as V(1h). The loop starts a run every O(interval)
+        and keeps its connections to the members open.
+      - With V(0), and in check mode, there is a single run.
+      - The loop continues if a discovery fails or no node responds. The task fails only if that is still so when the
+        loop ends.
+      - Events are printed to standard error as they happen, if the task runs on the controller without C(become) or
+        C(async).
     type: str
     default: "0"
   interval:
     description:
-      - With O(duration), the time from the beginning of one run to that of the next. Failed actions are tried again
+      - With O(duration), the time from the start of one run to the start of the next. Failed actions are retried
         sooner, after 1, 2, 4 seconds and so on.
       - V(ttl) follows the time to live of the DNS records, between 1 and 300 seconds, for O(strategy=dns),
         O(strategy=dns_srv), O(strategy=kubernetes_dns) and O(strategy=kubernetes_dns_srv).
@@ -64,21 +65,21 @@ options:
     default: "30"
   watch:
     description:
-      - With O(duration), whether the source is watched, so that a run follows each of its changes at once, at most one
-        a second. There still is a run every O(interval).
-      - V(auto) watches the source if it can be watched, which only O(strategy=kubernetes) supports. V(false) never
-        watches, and V(true) with another strategy polls and gives a warning.
-      - It needs the verb C(watch) on what is listed. If that right is missing, this is reported once, and the runs
-        follow O(interval).
+      - With O(duration), whether to watch the source and start a run as soon as it changes, at most once a second. Runs
+        also continue every O(interval).
+      - V(auto) watches if the strategy supports it, which only O(strategy=kubernetes) does. V(false) never watches.
+        V(true) with any other strategy warns and polls instead.
+      - Watching requires the RBAC verb C(watch) on the listed objects. If that permission is missing, the loop reports
+        it once and polls every O(interval).
     type: str
     default: auto
   events_file:
     description:
       - With O(duration), a file to which each event is appended as it happens, as a line of JSON with C(time),
         C(topology), C(event), C(node), C(reason) and C(observer), as in RV(events).
-      - There are also V(started), V(alive) every 5 minutes, and V(ended), which say how the loop itself is. RV(events)
-        does not have them.
-      - Without O(duration) there is V(waiting) alone, which says what a run that takes long is waiting for.
+      - The file also gets the events V(started), V(alive) (every 5 minutes) and V(ended), which describe the loop
+        itself and do not appear in RV(events).
+      - Without O(duration) the only event is V(waiting), which reports what a slow run is waiting for.
     type: path
 attributes:
   check_mode:
@@ -103,7 +104,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Keep the chat cluster whole
+- name: Reconcile a cluster whose nodes are Kubernetes pods
   selfheal.cluster.membership:
     topology: chat
     strategy: kubernetes
@@ -126,7 +127,7 @@ EXAMPLES = r"""
     policy:
       prune: false
 
-- name: Keep the chat cluster whole for an hour, at once when Kubernetes reports a change
+- name: Reconcile for an hour, and react at once to changes in Kubernetes
   selfheal.cluster.membership:
     topology: chat
     strategy: kubernetes
@@ -139,7 +140,7 @@ EXAMPLES = r"""
     duration: 3600
     interval: 60
 
-- name: Keep a cluster of Serf agents whole
+- name: Reconcile a cluster of Serf agents
   selfheal.cluster.membership:
     topology: web
     strategy: dns
@@ -171,8 +172,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 debug_log:
-  description: The debug log, which shows what was discovered, what each member reported, each decision with its
-    reason, and each call with its duration. Secrets are masked. It has the newest 5,000 lines.
+  description: The last 5,000 lines of the debug log, which shows what was discovered, what each member reported, each
+    decision with its reason, and each call with its duration. Secrets are masked.
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str
@@ -185,7 +186,7 @@ status:
   sample: complete
 reasons:
   description:
-    - Why RV(status) is not V(complete), and why the cluster is not whole although all links may exist.
+    - Why RV(status) is not V(complete), and any problems that prevent the verdict V(whole) even if all links exist.
   returned: always
   type: list
   elements: str
@@ -197,22 +198,22 @@ desired:
   elements: str
   sample: [chat@10.0.0.1, chat@10.0.0.2]
 members:
-  description: The names of all nodes that answered or are listed by a member that did.
+  description: The names of all nodes that responded, and of all nodes that those list as peers.
   returned: always
   type: list
   elements: str
   sample: [chat@10.0.0.1, chat@10.0.0.2]
 views:
-  description: The peers that each observer lists, by its name. In a large cluster only views that differ from the whole
-    are returned, unless O(full=true).
+  description: The peers that each member lists, keyed by member name. With more than 50 members, only the views that do
+    not list all other members are returned, unless O(full=true).
   returned: always
   type: dict
   sample:
     chat@10.0.0.1: [chat@10.0.0.2]
     chat@10.0.0.2: [chat@10.0.0.1]
 islands:
-  description: The names of the members in each island, a group that is linked with no other. More than one island is a
-    split cluster.
+  description: The member names in each island. An island is a group of members with no link to any other group, so more
+    than one island means that the cluster is split.
   returned: always
   type: list
   elements: list
@@ -235,59 +236,62 @@ keeps_table:
   type: bool
   sample: false
 unreachable_nodes:
-  description: The nodes that gave no answer, from name to reason.
+  description: The reason why each unreachable node did not respond, keyed by node name.
   returned: always
   type: dict
   sample:
     chat@10.0.0.9: "no epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
 verdict:
   description:
-    - One word that describes the topology. It is the first of the following that is true.
-    - V(discovery_failed) means that the source cannot be read. V(no_node_answers) means that nodes were asked and none
-      answered. V(empty) means that the source lists no node. V(partitioned) means that members of one cluster disagree
-      on who is in it. V(no_quorum) means that too few voters answer each other. V(split) means that ready nodes are in
-      more than one island. V(changing) means that a change is not finished. V(not_whole) means that something is left
-      to do or was refused, that a ready node does not answer, or that the discovery is partial. Otherwise it is
-      V(whole).
-    - It is V(none) if the run ended before it saw the cluster.
+    - The state of the topology in one word. It is the first of the following values that applies.
+    - V(discovery_failed) - the source cannot be read.
+    - V(no_node_answers) - none of the queried nodes responded.
+    - V(empty) - the source lists no nodes.
+    - V(partitioned) - the members of one cluster disagree about its membership.
+    - V(no_quorum) - too few voters can reach each other.
+    - V(split) - the ready nodes are in more than one island.
+    - V(changing) - a membership change is still in progress.
+    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, or the discovery is partial.
+    - V(whole) - the cluster is healthy and matches the source.
+    - It is V(none) if the run ended before it read the cluster.
   returned: always
   type: str
   sample: whole
 verdict_reasons:
-  description: All words of RV(verdict) that are true, in the same order.
+  description: Every value of RV(verdict) that applies, in the order given there.
   returned: always
   type: list
   elements: str
   sample: [whole]
 failed_on:
-  description: The words of O(fail_on) that hold and made the task fail.
-  returned: when they did
+  description: The values of O(fail_on) that matched and made the task fail.
+  returned: when O(fail_on) made the task fail
   type: list
   elements: str
   sample: [split]
 converged:
   description:
-    - Whether nothing is left to do, refused actions included, and nothing else shows that the cluster is not whole. If
-      the members keep a member table, links alone are not enough.
+    - Whether no action is outstanding or refused, and no other membership problem was found. In a cluster with a member
+      table, it is not enough that all links exist.
   returned: always
   type: bool
   sample: true
 memory:
-  description: What the runs with the same O(memory) know.
+  description: A summary of the state that is stored for this topology in the state directory (O(memory)).
   returned: always
   type: dict
   contains:
     folder:
-      description: The topology's own folder, V(none) without a memory.
+      description: The topology's subdirectory of the state directory, or V(none) if no state is stored.
       type: str
     missing:
-      description: The members that the source does not list, and since when.
+      description: The time since which each member has been missing from the source, keyed by member name.
       type: dict
     paused:
-      description: Why nothing is changed now, V(none) if it is not paused.
+      description: A description of the current pause, or V(none) if the topology is not paused.
       type: str
     changed:
-      description: When a run last changed something, in UTC, V(none) if none is known.
+      description: When a run last changed the cluster, in UTC, or V(none) if unknown.
       type: str
   sample:
     folder: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
@@ -296,7 +300,7 @@ memory:
     paused:
     changed: "2026-11-22T13:50:00Z"
 picture:
-  description: The mesh as lines of text.
+  description: A text diagram of the cluster's links or member table, as a list of lines.
   returned: always
   type: list
   elements: str
@@ -307,8 +311,7 @@ picture:
     - "  chat@10.0.0.2  ●"
 table:
   description:
-    - The list of members that the cluster itself keeps, V(none) where links decide who is a member.
-    - RV(table.quorum) voters have to agree on a change, and RV(table.tolerance) more may fail before they cannot.
+    - The cluster's own member list, or V(none) for a cluster whose membership consists of links.
   returned: always
   type: dict
   contains:
@@ -316,13 +319,13 @@ table:
       description: The name of the system, such as V(etcd) or V(RabbitMQ).
       type: str
     leader:
-      description: The member that leads, V(none) if there is none.
+      description: The name of the leader, or V(none) if there is no leader.
       type: str
     quorum:
-      description: How many voters have to agree.
+      description: How many voters must agree on a change.
       type: int
     tolerance:
-      description: How many voters may still fail. Below 0 there is no quorum.
+      description: How many more voters can fail before quorum is lost. A negative value means that quorum is lost.
       type: int
     members:
       description: All members. A value that is unknown, or that the system does not have, is V(none).
@@ -330,35 +333,36 @@ table:
       elements: dict
       contains:
         name:
-          description: The name in plans, steps and events. It is the name in the source while the source lists the
-            member.
+          description: The name used in plans, steps and events. While the source lists the member, this is its name in
+            the source.
           type: str
         display_name:
           description: The member's own name, which is the same whether or not the source lists it.
           type: str
         id:
-          description: The id that the system gave it.
+          description: The member ID that the system assigned.
           type: str
         state:
-          description: V(runs), V(silent), V(dead) if most voters have lost it too, or V(unstarted) if it has never run.
+          description: V(runs) if the member responds, V(silent) if it does not, V(dead) if a majority of voters cannot
+            reach it either, or V(unstarted) if it was added but has never run.
           type: str
         role:
           description: V(leader), V(voter) or V(learner). V(member) in RabbitMQ, whose members are all equal.
           type: str
         voter:
-          description: Whether its vote counts. It is false for a learner.
+          description: Whether the member votes. It is false for a learner.
           type: bool
         endpoint:
-          description: The URL at which it serves clients (etcd).
+          description: The member's client URL (etcd).
           type: str
         version:
           description: The version of the server.
           type: str
         lag:
-          description: By how many entries of the Raft log it is behind the leader (etcd).
+          description: How many Raft log entries the member is behind the leader (etcd).
           type: int
         holds:
-          description: How many C(queues) and C(streams) have a replica on it (running members of RabbitMQ).
+          description: How many C(queues) and C(streams) have a replica on the member (running members of RabbitMQ).
           type: dict
         db_size:
           description: The size of its database in bytes (etcd).
@@ -370,7 +374,8 @@ table:
           description: Its Raft index (etcd).
           type: int
         start:
-          description: The environment with which it joins, if it was added and has never run. Otherwise empty.
+          description: The environment variables with which to start a member that was added but has never run.
+            Otherwise empty.
           type: dict
   sample:
     system: etcd
@@ -398,14 +403,15 @@ time:
   type: str
   sample: "2026-11-22T14:03:07Z"
 timings:
-  description: Seconds that each part took.
+  description: The duration of each phase of the run, in seconds.
   returned: always
   type: dict
   sample:
     discover: 0.01
     observe: 0.02
 connected:
-  description: The node of each connect that worked, and the member that connected it. In check mode, those planned.
+  description: The successful connects, each with the C(node) and the C(observer), the member that connected it. In
+    check mode, the planned connects.
   returned: always
   type: list
   elements: dict
@@ -413,7 +419,8 @@ connected:
     - observer: chat@10.0.0.1
       node: chat@10.0.0.3
 pruned:
-  description: The node of each prune that worked, and the member on which it was called. In check mode, those planned.
+  description: The successful prunes, each with the C(node) and the C(observer), the member on which the call was made.
+    In check mode, the planned prunes.
   returned: always
   type: list
   elements: dict
@@ -422,41 +429,42 @@ pruned:
       node: chat@10.0.0.4
 steps:
   description:
-    - Every call that was begun, in order, and what became of it. It shows what RV(connected) and RV(pruned) do not
-      have, such as a member that is still joining. Only the last 1,000 are kept.
-    - In a cluster that votes on its members each RV(steps[].stage) has one step.
+    - Every attempted change and its outcome, in order. Unlike RV(connected) and RV(pruned), it includes failed and
+      unfinished changes, such as a member that is still joining. Only the last 1,000 are kept.
+    - In a cluster that votes on membership changes, each RV(steps[].stage) has exactly one step.
   returned: always
   type: list
   elements: dict
   contains:
     stage:
-      description: Steps with the same number were taken side by side. With O(duration) each run begins at 1.
+      description: The stage number. Steps in the same stage ran concurrently. With O(duration), each run starts again
+        at 1.
       type: int
     verb:
       description: V(connect) or V(prune).
       type: str
     operation:
       description:
-        - What the step does to the member table, V(none) where links decide who is a member.
+        - The operation on the member table, or V(none) for a cluster whose membership consists of links.
         - With etcd V(add_learner), V(promote) or V(remove). With RabbitMQ V(join), V(add_replica) or V(forget).
-        - V(add_learner) is V(pending) once the learner is on the list. RV(refused) then has V(promote) with the reason
-          V(awaiting_start), until the learner is started.
+        - V(add_learner) is V(pending) once the learner is in the member list. Until the learner starts, RV(refused)
+          contains V(promote) with the reason V(awaiting_start).
       type: str
     node:
-      description: The node that it is about.
+      description: The node that the step connects or prunes.
       type: str
     observer:
       description: The member on which the call was made.
       type: str
     state:
-      description: V(done), V(failed), V(pending) if it goes on, V(unknown) if it may be carried out later, and in check
-        mode V(planned).
+      description: V(done), V(failed), V(pending) if it is still in progress, V(unknown) if it may or may not take
+        effect, or V(planned) in check mode.
       type: str
     reason:
-      description: Why it was done, or why it is not done yet.
+      description: Why the step was taken, or why it has not completed.
       type: str
     progress:
-      description: How far it is, if it is V(pending).
+      description: The progress of a V(pending) step.
       type: str
   sample:
     - stage: 1
@@ -468,10 +476,9 @@ steps:
       reason: no member lists it
       progress: ""
 refused:
-  description: Actions that are necessary and were not allowed, each with the reason in one word. The guide
-    R(Troubleshooting,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains each word, and RV(refusal_causes) has
-    the details.
-    For C(operation) see RV(steps[].operation).
+  description: The actions that are needed but were not allowed, each with a reason code. The guide
+    R(Troubleshooting,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains the codes, and
+    RV(refusal_causes) has the details. For C(operation) see RV(steps[].operation).
   returned: always
   type: list
   elements: dict
@@ -482,47 +489,50 @@ refused:
       reason: max_prune
 events:
   description:
-    - The net changes of the run. Each node appears at most once per event type. What was undone in the same run is left
-      out.
-    - V(joined) means that the desired node was linked into the largest island. V(added) means that it is on the list of
-      the members and has not started yet. V(left) means that it was pruned, and no
-      member lists it any more. V(came_back) means the same of a node that had left before. V(connect_failed) means that
-      it could not be connected and still lacks the link. V(prune_refused) means that the policy keeps it.
-      V(verdict_changed) has no node and means that RV(verdict) differs from that of the run before, or from that at the
-      beginning of this run if nothing is remembered.
-    - In check mode it is empty. The planned actions are in RV(connected), RV(pruned) and RV(refused).
-    - With O(duration) it has the events of all runs in the order in which they happened. V(connect_failed) and
-      V(prune_refused) appear once, when they begin. V(lost) means that a listed node no longer answers, V(back) that it
-      answers again. V(round_failed) means that a run was aborted, V(recovered) that the next one succeeded,
-      V(watch) that a watch was lost or works again, and V(memory) that the O(memory) cannot be used or can be again.
-      These four have no node. Only the last 1,000 events are kept, as in RV(connected) and RV(pruned).
+    - The net changes of the run. Each node appears at most once per event type, and a change that was undone in the
+      same run is omitted. RV(events[].event) describes the types.
+    - In check mode the list is empty. The planned actions are in RV(connected), RV(pruned) and RV(refused).
+    - With O(duration) it contains the events of all runs in order. V(connect_failed) and V(prune_refused) appear only
+      when the condition starts. Only the last 1,000 events are kept, as in RV(connected) and RV(pruned).
   returned: always
   type: list
   elements: dict
   contains:
     event:
-      description: V(joined), V(added), V(left), V(came_back), V(connect_failed), V(prune_refused) or
-        V(verdict_changed), with O(duration) also V(lost), V(back), V(round_failed), V(recovered),
-        V(watch) or V(memory).
+      description:
+        - V(joined) - a desired node was linked into the largest island.
+        - V(added) - a node was added to the member list and has not started yet.
+        - V(left) - a node was pruned, and no member lists it any more.
+        - V(came_back) - a node that had left earlier reappeared and was pruned again.
+        - V(connect_failed) - a node could not be connected and still lacks a link.
+        - V(prune_refused) - the policy prevented the removal of a node.
+        - V(verdict_changed) - RV(verdict) differs from the previous run's verdict. Without stored state, it is compared
+          with the verdict at the start of this run.
+        - The following types occur only with O(duration).
+        - V(lost) and V(back) - a listed node stopped responding, or responds again.
+        - V(round_failed) and V(recovered) - a run was aborted, or succeeded after an aborted run.
+        - V(watch) - the watch on the source was lost or restored.
+        - V(memory) - the state directory (O(memory)) became unusable or usable again.
       type: str
     node:
-      description: The name of the node, V(none) if the event is not about one.
+      description: The name of the node. It is V(none) for V(verdict_changed), V(round_failed), V(recovered), V(watch)
+        and V(memory).
       type: str
     reason:
-      description: With V(prune_refused) the word that RV(refused) has, with V(connect_failed) the last error, otherwise
-        a text for people.
+      description: The reason code from RV(refused) for V(prune_refused), the last error for V(connect_failed), and
+        otherwise a human-readable explanation.
       type: str
     observer:
       description: The member on which the call was made, V(none) if there was no call.
       type: str
     operation:
-      description: The RV(steps[].operation) of the step that caused it, or V(none).
+      description: The RV(steps[].operation) of the step that caused the event, or V(none).
       type: str
     before:
-      description: The verdict before. Only with V(verdict_changed).
+      description: The previous verdict. Only with V(verdict_changed).
       type: str
     after:
-      description: The verdict now. Only with V(verdict_changed).
+      description: The new verdict. Only with V(verdict_changed).
       type: str
     time:
       description: When it happened, in UTC. Only with O(duration).
@@ -534,13 +544,14 @@ events:
       observer: chat@10.0.0.1
       operation: null
 busy:
-  description: Which other run changed the cluster, so that this one changed nothing, V(none) if there was none.
+  description: A message that names the run that held the lock and so prevented this run from making changes, or
+    V(none).
   returned: always
   type: str
   sample: "busy: process 4711 on control, which began at 2026-11-22 14:03 UTC, is changing this cluster, so nothing was
     changed; the next run goes on"
 rounds:
-  description: How many rounds were made.
+  description: The number of rounds in the run.
   returned: always
   type: int
   sample: 1
@@ -577,11 +588,11 @@ def _run(request: Request) -> Returned:
     if request.check_mode or not pace.duration:
         return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
     try:
-        kept = keep_whole(topology, params["max_rounds"], params["full"], pace, events.append, state)
+        looped = keep_whole(topology, params["max_rounds"], params["full"], pace, events.append, state)
     except RoundError as error:
         error.warnings = [*error.warnings, *events.problems]
         raise
-    return kept._replace(warnings=[*kept.warnings, *events.problems])
+    return looped._replace(warnings=[*looped.warnings, *events.problems])
 
 
 COMMAND = Command(

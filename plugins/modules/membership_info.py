@@ -2,21 +2,21 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Say which nodes should be in a cluster, which are, and what would heal it."""
+"""The read-only module that returns the desired and actual members of a cluster, and the plan to reconcile them."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: membership_info
-short_description: Show which nodes are in a cluster, which should be, and what would heal it
+short_description: Show the actual and desired members of a cluster, and the changes it needs
 version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Discovers the nodes that should be in the cluster, reads the view of every member, and returns both, the islands
-    that the views fall into, and the plan that M(selfheal.cluster.membership) would carry out.
-  - It changes nothing and waits for no confirmation. Prunes that M(selfheal.cluster.membership) would have confirmed
-    first are marked C(unconfirmed).
+  - Discovers the nodes that should be in the cluster and reads each member's view, which is its list of peers. Returns
+    both, together with a verdict and the plan that M(selfheal.cluster.membership) would apply.
+  - It does not change the cluster or wait for confirming discoveries. A prune that M(selfheal.cluster.membership) would
+    first confirm is reported with the reason C(unconfirmed).
 extends_documentation_fragment:
   - selfheal.cluster.discovery
   - selfheal.cluster.membership
@@ -28,8 +28,8 @@ extends_documentation_fragment:
 options:
   node:
     description:
-      - The node whose RV(story) is told as well. It is found by its name, its host, an address, or what the source
-        calls it, such as the name of its pod.
+      - A node to explain in detail, in RV(story). Give its name, its host, its address, or its name in the source, such
+        as the name of its pod.
     type: str
 seealso:
   - module: selfheal.cluster.membership
@@ -59,8 +59,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 debug_log:
-  description: The debug log, which shows what was discovered, what each member reported, each decision with its
-    reason, and each call with its duration. Secrets are masked. It has the newest 5,000 lines.
+  description: The last 5,000 lines of the debug log, which shows what was discovered, what each member reported, each
+    decision with its reason, and each call with its duration. Secrets are masked.
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str
@@ -73,7 +73,7 @@ status:
   sample: complete
 reasons:
   description:
-    - Why RV(status) is not V(complete), and why the cluster is not whole although all links may exist.
+    - Why RV(status) is not V(complete), and any problems that prevent the verdict V(whole) even if all links exist.
   returned: always
   type: list
   elements: str
@@ -85,29 +85,29 @@ desired:
   elements: str
   sample: [chat@10.0.0.1, chat@10.0.0.2]
 members:
-  description: The names of all nodes that answered or are listed by a member that did.
+  description: The names of all nodes that responded, and of all nodes that those list as peers.
   returned: always
   type: list
   elements: str
   sample: [chat@10.0.0.1, chat@10.0.0.2]
 views:
-  description: The peers that each observer lists, by its name. In a large cluster only views that differ from the whole
-    are returned, unless O(full=true).
+  description: The peers that each member lists, keyed by member name. With more than 50 members, only the views that do
+    not list all other members are returned, unless O(full=true).
   returned: always
   type: dict
   sample:
     chat@10.0.0.1: [chat@10.0.0.2]
     chat@10.0.0.2: [chat@10.0.0.1]
 islands:
-  description: The names of the members in each island, a group that is linked with no other. More than one island is a
-    split cluster.
+  description: The member names in each island. An island is a group of members with no link to any other group, so more
+    than one island means that the cluster is split.
   returned: always
   type: list
   elements: list
   sample:
     - [chat@10.0.0.1, chat@10.0.0.2]
 refusal_causes:
-  description: The explanations of the refusals in RV(plan). Nodes that are refused for the same cause share one entry.
+  description: The explanations of RV(refused). Nodes that are refused for the same cause share one entry.
   returned: always
   type: list
   elements: dict
@@ -123,59 +123,62 @@ keeps_table:
   type: bool
   sample: false
 unreachable_nodes:
-  description: The nodes that gave no answer, from name to reason.
+  description: The reason why each unreachable node did not respond, keyed by node name.
   returned: always
   type: dict
   sample:
     chat@10.0.0.9: "no epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
 verdict:
   description:
-    - One word that describes the topology. It is the first of the following that is true.
-    - V(discovery_failed) means that the source cannot be read. V(no_node_answers) means that nodes were asked and none
-      answered. V(empty) means that the source lists no node. V(partitioned) means that members of one cluster disagree
-      on who is in it. V(no_quorum) means that too few voters answer each other. V(split) means that ready nodes are in
-      more than one island. V(changing) means that a change is not finished. V(not_whole) means that something is left
-      to do or was refused, that a ready node does not answer, or that the discovery is partial. Otherwise it is
-      V(whole).
-    - It is V(none) if the run ended before it saw the cluster.
+    - The state of the topology in one word. It is the first of the following values that applies.
+    - V(discovery_failed) - the source cannot be read.
+    - V(no_node_answers) - none of the queried nodes responded.
+    - V(empty) - the source lists no nodes.
+    - V(partitioned) - the members of one cluster disagree about its membership.
+    - V(no_quorum) - too few voters can reach each other.
+    - V(split) - the ready nodes are in more than one island.
+    - V(changing) - a membership change is still in progress.
+    - V(not_whole) - an action is outstanding or was refused, a ready node is unreachable, or the discovery is partial.
+    - V(whole) - the cluster is healthy and matches the source.
+    - It is V(none) if the run ended before it read the cluster.
   returned: always
   type: str
   sample: whole
 verdict_reasons:
-  description: All words of RV(verdict) that are true, in the same order.
+  description: Every value of RV(verdict) that applies, in the order given there.
   returned: always
   type: list
   elements: str
   sample: [whole]
 failed_on:
-  description: The words of O(fail_on) that hold and made the task fail.
-  returned: when they did
+  description: The values of O(fail_on) that matched and made the task fail.
+  returned: when O(fail_on) made the task fail
   type: list
   elements: str
   sample: [split]
 converged:
   description:
-    - Whether nothing is left to do, refused actions included, and nothing else shows that the cluster is not whole. If
-      the members keep a member table, links alone are not enough.
+    - Whether no action is outstanding or refused, and no other membership problem was found. In a cluster with a member
+      table, it is not enough that all links exist.
   returned: always
   type: bool
   sample: true
 memory:
-  description: What the runs with the same O(memory) know.
+  description: A summary of the state that is stored for this topology in the state directory (O(memory)).
   returned: always
   type: dict
   contains:
     folder:
-      description: The topology's own folder, V(none) without a memory.
+      description: The topology's subdirectory of the state directory, or V(none) if no state is stored.
       type: str
     missing:
-      description: The members that the source does not list, and since when.
+      description: The time since which each member has been missing from the source, keyed by member name.
       type: dict
     paused:
-      description: Why nothing is changed now, V(none) if it is not paused.
+      description: A description of the current pause, or V(none) if the topology is not paused.
       type: str
     changed:
-      description: When a run last changed something, in UTC, V(none) if none is known.
+      description: When a run last changed the cluster, in UTC, or V(none) if unknown.
       type: str
   sample:
     folder: /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20
@@ -184,7 +187,7 @@ memory:
     paused:
     changed: "2026-11-22T13:50:00Z"
 picture:
-  description: The mesh as lines of text.
+  description: A text diagram of the cluster's links or member table, as a list of lines.
   returned: always
   type: list
   elements: str
@@ -195,8 +198,7 @@ picture:
     - "  chat@10.0.0.2  ●"
 table:
   description:
-    - The list of members that the cluster itself keeps, V(none) where links decide who is a member.
-    - RV(table.quorum) voters have to agree on a change, and RV(table.tolerance) more may fail before they cannot.
+    - The cluster's own member list, or V(none) for a cluster whose membership consists of links.
   returned: always
   type: dict
   contains:
@@ -204,13 +206,13 @@ table:
       description: The name of the system, such as V(etcd) or V(RabbitMQ).
       type: str
     leader:
-      description: The member that leads, V(none) if there is none.
+      description: The name of the leader, or V(none) if there is no leader.
       type: str
     quorum:
-      description: How many voters have to agree.
+      description: How many voters must agree on a change.
       type: int
     tolerance:
-      description: How many voters may still fail. Below 0 there is no quorum.
+      description: How many more voters can fail before quorum is lost. A negative value means that quorum is lost.
       type: int
     members:
       description: All members. A value that is unknown, or that the system does not have, is V(none).
@@ -218,35 +220,36 @@ table:
       elements: dict
       contains:
         name:
-          description: The name in plans, steps and events. It is the name in the source while the source lists the
-            member.
+          description: The name used in plans, steps and events. While the source lists the member, this is its name in
+            the source.
           type: str
         display_name:
           description: The member's own name, which is the same whether or not the source lists it.
           type: str
         id:
-          description: The id that the system gave it.
+          description: The member ID that the system assigned.
           type: str
         state:
-          description: V(runs), V(silent), V(dead) if most voters have lost it too, or V(unstarted) if it has never run.
+          description: V(runs) if the member responds, V(silent) if it does not, V(dead) if a majority of voters cannot
+            reach it either, or V(unstarted) if it was added but has never run.
           type: str
         role:
           description: V(leader), V(voter) or V(learner). V(member) in RabbitMQ, whose members are all equal.
           type: str
         voter:
-          description: Whether its vote counts. It is false for a learner.
+          description: Whether the member votes. It is false for a learner.
           type: bool
         endpoint:
-          description: The URL at which it serves clients (etcd).
+          description: The member's client URL (etcd).
           type: str
         version:
           description: The version of the server.
           type: str
         lag:
-          description: By how many entries of the Raft log it is behind the leader (etcd).
+          description: How many Raft log entries the member is behind the leader (etcd).
           type: int
         holds:
-          description: How many C(queues) and C(streams) have a replica on it (running members of RabbitMQ).
+          description: How many C(queues) and C(streams) have a replica on the member (running members of RabbitMQ).
           type: dict
         db_size:
           description: The size of its database in bytes (etcd).
@@ -258,7 +261,8 @@ table:
           description: Its Raft index (etcd).
           type: int
         start:
-          description: The environment with which it joins, if it was added and has never run. Otherwise empty.
+          description: The environment variables with which to start a member that was added but has never run.
+            Otherwise empty.
           type: dict
   sample:
     system: etcd
@@ -286,14 +290,27 @@ time:
   type: str
   sample: "2026-11-22T14:03:07Z"
 timings:
-  description: Seconds that each part took.
+  description: The duration of each phase of the run, in seconds.
   returned: always
   type: dict
   sample:
     discover: 0.01
     observe: 0.02
+refused:
+  description: The actions that are needed but were not allowed, each with a reason code. The guide
+    R(Troubleshooting,ansible_collections.selfheal.cluster.docsite.troubleshooting) explains the codes, and
+    RV(refusal_causes) has the details. For C(operation) see
+    RV(selfheal.cluster.membership#module:steps[].operation).
+  returned: always
+  type: list
+  elements: dict
+  sample:
+    - node: chat@10.0.0.5
+      action: prune
+      operation: null
+      reason: max_prune
 changes:
-  description: The last 20 changes that runs with the same O(memory) made within 30 days, the oldest first.
+  description: The last 20 changes of the past 30 days by runs that share the state directory (O(memory)), oldest first.
   returned: always
   type: list
   elements: dict
@@ -302,7 +319,7 @@ changes:
       description: When the run ended, in UTC.
       type: str
     run:
-      description: The process and the host of the run.
+      description: The process ID and host of the run.
       type: str
     event:
       description: V(joined), V(added), V(left) or V(came_back), see M(selfheal.cluster.membership).
@@ -311,13 +328,14 @@ changes:
       description: The name of the node.
       type: str
     reason:
-      description: A text for people.
+      description: A human-readable explanation.
       type: str
     observer:
       description: The member on which the call was made.
       type: str
     operation:
-      description: What was done to the member table, such as V(promote). V(none) where links decide who is a member.
+      description: The operation on the member table, such as V(promote), or V(none) for a cluster whose membership
+        consists of links.
       type: str
   sample:
     - time: "2026-11-22T14:03:07Z"
@@ -328,24 +346,26 @@ changes:
       observer: chat@10.0.0.4
       operation: null
 changing:
-  description: The run that changes the cluster at this moment, V(none) if there is none.
+  description: The run that is currently changing the cluster, or V(none).
   returned: always
   type: str
   sample: process 4711 on control, which began at 2026-11-22 14:03 UTC
 story:
   description:
-    - How it is with O(node), in the order in which it becomes a member.
+    - The explanation of O(node). It checks each condition for membership, in the order in which a joining node must
+      meet them.
   returned: if O(node) is given and the source could be read
   type: dict
   contains:
     nodes:
-      description: The names of the nodes that may be meant. There is a story if it is one.
+      description: The names of the nodes that match O(node). An explanation is given only if exactly one matches.
       type: list
       elements: str
       sample: [chat@10.0.0.3]
     lines:
       description:
-        - The story. C(part) is what a line is about, and C(good) whether it is as it should be, if that can be said.
+        - The lines of the explanation. C(part) names the check and C(text) gives the finding. C(good) says whether the
+          check passed, and is V(none) for a neutral line.
       type: list
       elements: dict
       sample:
@@ -354,7 +374,7 @@ story:
             cookie there"
           good: false
 plan:
-  description: What would heal the cluster, one action for each line of the plan. For C(operation) see
+  description: The actions that would reconcile the cluster, including the refused ones. For C(operation) see
     RV(selfheal.cluster.membership#module:steps[].operation).
   returned: always
   type: list
@@ -378,11 +398,11 @@ from ..module_utils._state.topology_state import open_state
 def run_module(request: Request) -> Returned:
     params = request.params
 
-    def look() -> Returned:
+    def inspect_topology() -> Returned:
         topology = topology_of(params)
         return inspect(topology, params["full"], open_state(topology, params["memory"]), params["node"])
 
-    return failing_on(params["fail_on"], look)
+    return failing_on(params["fail_on"], inspect_topology)
 
 
 COMMAND = Command(

@@ -2,20 +2,21 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Let no run change a cluster for a time."""
+"""The module that pauses all changes to a cluster for a given time."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: membership_pause
-short_description: Let no run change a cluster for a time
+short_description: Pause all changes to a cluster for a given time
 version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Writes a time into the memory of a topology. Until then, every run that has the same O(memory) looks at the cluster
-    and changes nothing. What it would do is refused as C(paused).
-  - Runs with another memory, on another host say, go on. The option O(paused_until) of the topology stops them too.
+  - Stores a pause in the state directory (O(memory)) of a topology. Until the pause ends, every run that uses this
+    directory still reads the cluster, but refuses each change with the reason C(paused).
+  - Runs that use another state directory, for example on another host, are not paused. To pause those too, set
+    O(paused_until) in the topology.
 extends_documentation_fragment:
   - selfheal.cluster.discovery
   - selfheal.cluster.membership
@@ -25,17 +26,17 @@ extends_documentation_fragment:
 options:
   for:
     description:
-      - For how long, such as V(90s), V(30m), V(2h) or V(1d). V(0) ends the pause.
+      - The length of the pause, such as V(90s), V(30m), V(2h) or V(1d). V(0) ends the pause.
       - Required with O(state=present).
     type: str
   why:
     description:
-      - What the pause is for. It is shown wherever something is refused because of it.
+      - The reason for the pause. It is shown with every change that the pause blocks.
     type: str
     default: ""
   state:
     description:
-      - V(present) begins a pause, or changes the one that there is. V(absent) ends it.
+      - V(present) starts a pause or replaces the current one. V(absent) ends it.
     type: str
     choices: [present, absent]
     default: present
@@ -51,13 +52,13 @@ attributes:
       no change.
     support: partial
     details:
-      - A duration counts from the moment at which the task runs, so that a second run makes the pause longer.
+      - The duration counts from when the task runs, so a second run extends the pause.
 seealso:
   - module: selfheal.cluster.membership
 """
 
 EXAMPLES = r"""
-- name: Change nothing while the cluster is upgraded
+- name: Pause changes during an upgrade
   selfheal.cluster.membership_pause:
     topology: web
     strategy: dns
@@ -86,18 +87,18 @@ debug_log:
   sample:
     - "2026-11-22T14:03:07.412Z chat: state directory is /home/ann/.ansible/selfheal.cluster/chat-0f343b0931126a20"
 msg:
-  description: The same in a sentence, with the runs that it counts for.
+  description: A message that describes the pause and the runs to which it applies.
   returned: success
   type: str
-  sample: "nothing is changed before 2026-11-22 16:03 UTC (upgrade, ann): this counts for runs on control with the
-    memory /home/ann/.ansible/selfheal.cluster. Others go on, unless the topology says paused_until"
+  sample: "nothing is changed before 2026-11-22 16:03 UTC (upgrade, ann). This applies to runs on control that use the
+    state directory /home/ann/.ansible/selfheal.cluster. To pause other runs, set paused_until in the topology."
 folder:
-  description: The topology's folder in the memory, in which runs find the pause.
+  description: The topology's subdirectory of the state directory, where the pause is stored.
   returned: success
   type: str
   sample: /home/ann/.ansible/selfheal.cluster/web-0f343b0931126a20
 paused:
-  description: Until when, what for and by whom, V(none) if it is not paused.
+  description: The end time, reason and author of the pause, or V(none) if the topology is not paused.
   returned: success
   type: str
   sample: nothing is changed before 2026-11-22 16:03 UTC (upgrade, ann)
@@ -117,7 +118,7 @@ from ..module_utils._module import Command, Request, run
 from ..module_utils._state.schema import Pause
 from ..module_utils._state.topology_state import open_state
 
-_LONGEST = 999_999_999 * 86400
+_MAX_PAUSE_SECONDS = 999_999_999 * 86400
 """The state file cannot hold a later time."""
 
 
@@ -125,28 +126,28 @@ def run_module(request: Request) -> Returned:
     params = request.params
     state = open_state(topology_of(params), params["memory"])
     if not state.folder:
-        problem = "; ".join(state.problems) or "this topology has no memory, so that no run would find the pause"
-        raise OptionError("memory", f"{problem}: set memory to a folder, or paused_until in the topology")
+        problem = "; ".join(state.problems) or "this topology has no state directory in which to store the pause"
+        raise OptionError("memory", f"{problem}. Set memory to a directory, or set paused_until in the topology.")
     pause = None
     if params["state"] == "present":
         if not params["for"]:
             raise OptionError("for", "is required, such as 2h")
-        seconds = duration_of("for", params["for"], most=_LONGEST)
+        seconds = duration_of("for", params["for"], most=_MAX_PAUSE_SECONDS)
         if seconds:
-            pause = Pause(time.time() + seconds, str(request.masked(params["why"])), _user())
+            pause = Pause(time.time() + seconds, str(request.masked(params["why"])), _current_user())
     changed = pause is not None or state.pause.is_stored
     if changed and not request.check_mode:
         state.pause.set(pause)
     paused = state.pause.reason()
     text = (
-        f"{paused or 'it is not paused'}: this counts for runs on {socket.gethostname()} with the memory "
-        f"{os.path.dirname(state.folder)}. Others go on, unless the topology says paused_until"
+        f"{paused or 'The topology is not paused'}. This applies to runs on {socket.gethostname()} that use the state "
+        f"directory {os.path.dirname(state.folder)}. To pause other runs, set paused_until in the topology."
     )
     return Returned({"changed": changed, "folder": state.folder, "paused": paused, "msg": text}, state.problems)
 
 
-def _user() -> str:
-    """Who asked for it; containers often run as a user that has no name."""
+def _current_user() -> str:
+    """Return the current user's name, or the user ID if there is no name, as is common in containers."""
     try:
         return getpass.getuser()
     except (KeyError, OSError):

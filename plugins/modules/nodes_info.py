@@ -13,8 +13,9 @@ version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Asks the source of a topology which nodes should be in the cluster, and returns whether the answer is complete.
-  - A source that cannot be read fails the task. It never gives an empty list.
+  - Queries the source of a topology for the nodes that should be in the cluster, and reports whether the list is
+    complete.
+  - If the source cannot be read, the task fails. It never returns an empty list instead.
 extends_documentation_fragment:
   - selfheal.cluster.discovery
   - selfheal.cluster.attributes
@@ -24,8 +25,8 @@ extends_documentation_fragment:
 options:
   attempt:
     description:
-      - Which attempt of a confirmation this is, from V(0). A source with several servers, such as
-        O(config.nameservers), starts with another one each time.
+      - The number of this discovery in a series of confirmations, starting at V(0). A source with several servers, such
+        as O(config.nameservers), starts with a different server for each attempt.
     type: int
     default: 0
 seealso:
@@ -37,7 +38,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Ask DNS
+- name: Discover nodes in DNS
   selfheal.cluster.nodes_info:
     topology: web
     strategy: dns
@@ -50,7 +51,7 @@ EXAMPLES = r"""
   ansible.builtin.debug:
     msg: "{{ web.nodes | map(attribute='name') }} ({{ web.status }})"
 
-- name: Ask Kubernetes for the ready and the not yet ready pods of an application
+- name: Discover the pods of an application, ready or not
   selfheal.cluster.nodes_info:
     topology: chat
     strategy: kubernetes
@@ -62,8 +63,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 debug_log:
-  description: The debug log, which shows what was discovered, and how long that took. Secrets are masked. It has the
-    newest 5,000 lines.
+  description: The last 5,000 lines of the debug log, which shows what was discovered and how long it took. Secrets are
+    masked.
   returned: with C(-vvv) or more, also on failure
   type: list
   elements: str
@@ -82,19 +83,20 @@ nodes:
       attributes: {}
   contains:
     name:
-      description: What the cluster calls the node.
+      description: The name of the node in the cluster.
       type: str
       sample: chat@10.0.0.1
     address:
-      description: The address at which the node is reached. It is empty if the source does not have it.
+      description: The address of the node. It is empty if the source gives none.
       type: str
       sample: 10.0.0.1
     port:
-      description: The port on which the node is reached. It is empty if the source does not have it.
+      description: The port of the node. It is empty if the source gives none.
       type: int
       sample: 4371
     port_is_hint:
-      description: The protocol of RV(nodes[].port) is unknown, so a driver tries its usual port first.
+      description: Set if the source does not say which protocol RV(nodes[].port) serves. A driver then tries its usual
+        port first.
       returned: if true
       type: bool
     scheme:
@@ -110,12 +112,12 @@ nodes:
       type: str
       sample: ready
     attributes:
-      description: All other data of the source about the node.
+      description: Any other data that the source has about the node.
       type: dict
       sample: {}
 status:
   description:
-    - V(complete) if everything that the source knows was read, V(partial) if something is known to be missing.
+    - V(complete) if the whole list was read, or V(partial) if part of it is known to be missing.
     - With V(failed) the task fails.
   returned: always
   type: str
@@ -128,9 +130,9 @@ reasons:
   sample: []
 answers:
   description:
-    - The answers from which RV(nodes) was read, if a cache may have given them, as with the strategies over DNS.
+    - The DNS answers from which RV(nodes) was read, with the details needed to recognize cached answers.
     - Pass it on with RV(nodes) and RV(status), for example to P(selfheal.cluster.membership_plan#filter).
-  returned: when a cache may have answered
+  returned: when the answers may have come from a cache
   type: list
   elements: dict
   sample:
@@ -149,25 +151,26 @@ answers:
       type: str
       sample: 10.0.0.53:53
     asked:
-      description: When the answer arrived, in seconds on the monotonic clock of the host that asked.
+      description: When the answer arrived, in seconds on the monotonic clock of the querying host.
       type: float
       sample: 52163.71
     ttl:
-      description: The seconds for which the answer may be cached from then on.
+      description: How many seconds after its arrival the answer may still be cached.
       type: float
       sample: 30.0
     from_source:
-      description: Whether the nameserver says that it is one of the zone's own, and that it asks no other.
+      description: Whether the nameserver declares itself authoritative for the zone and not recursive.
       type: bool
       sample: false
 still_running:
-  description: Names that the source does not list and that a second witness still lists. None of them is pruned.
-  returned: with O(attempt) of 1 and more, when there are any
+  description: Nodes that the source does not list but that a cross-check found running, such as running pods. They are
+    not pruned.
+  returned: if O(attempt) is 1 or more and there are such nodes
   type: list
   elements: str
   sample: [chat@10.0.0.2]
 notes:
-  description: Remarks about the source although nothing is missing. Each is also a warning.
+  description: Remarks about the source that do not make the discovery partial. Each is also shown as a warning.
   returned: when there are any
   type: list
   elements: str

@@ -17,32 +17,30 @@ description:
 options:
   step:
     description:
-      - V(converge) and V(read) run all topologies of the play side by side.
+      - V(converge) and V(read) run all topologies of the play concurrently.
       - V(stats) adds the outcome of the current host to Ansible's custom statistics.
       - V(table) and V(check) print C(converge_result) and C(converge_failure) of all topologies on the first host of
         the play, and fail each host whose topology failed.
-      - V(check_options) validates the hooks and task files of a topology. V(find_typos) warns of misspelt variables.
+      - V(check_options) validates the hooks and task files of a topology. V(find_typos) warns about misspelt variables.
       - V(next) computes the next step of a topology with task files. O(data) has its options and the steps so far.
     type: str
     choices: [converge, read, stats, table, check, check_options, next, find_typos]
     required: true
   together:
-    description: For V(converge). V(false) leaves every topology to an ordinary task.
+    description: For V(converge). With V(false), each topology runs as an ordinary task instead.
     type: bool
     default: true
   node:
     description: For V(read) and V(table). See O(selfheal.cluster.membership_info#module:node).
     type: str
-  data:
-    description: For V(next).
-    type: raw
+  data: For V(next). The options of the topology and the log of its steps so far.
   allow:
-    description: For V(check). The verdicts that count as whole.
+    description: For V(check). The verdicts to accept in addition to V(whole).
     type: list
     elements: str
     default: []
   output:
-    description: For V(check). A file for the same facts as JSON.
+    description: For V(check). A file to which the outcome is written as JSON.
     type: path
   page:
     description: For V(table). See O(selfheal.cluster.report_files#module:page).
@@ -84,12 +82,13 @@ EXAMPLES = r"""
 
 RETURN = r"""
 topologies:
-  description: The result of each topology that is done, by host.
+  description: The result of each finished topology, keyed by host.
   returned: for V(converge) and V(read)
   type: dict
   sample: {chat: {changed: false, verdict: whole}}
 pending:
-  description: The task file of the role P(selfheal.cluster.converge#role) that a host still has to run, by host.
+  description: The task file of the role P(selfheal.cluster.converge#role) that each host still has to run, keyed by
+    host.
   returned: for V(converge) and V(read)
   type: dict
   sample: {chat: hooks/run}

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write the status page and the metrics: the documentation of the action plugin, which does it."""
+"""The documentation of the action plugin ``report_files``, which writes the status page and the metrics."""
 
 from __future__ import annotations
 
@@ -16,18 +16,19 @@ description:
   - Writes a page that shows each cluster, and a file of metrics for the node exporter's textfile collector, from
     results of M(selfheal.cluster.membership_info) and M(selfheal.cluster.membership).
   - The role P(selfheal.cluster.report#role) calls it with the results of all topologies of a play.
-  - The page loads nothing and runs no script. All data in it is escaped.
+  - The page loads no external resources and runs no scripts. All data in it is escaped.
   - It runs on the control node as the user who runs Ansible, without a connection and without C(become).
 options:
   results:
     description:
-      - The results, by the names of the topologies. The page shows an empty result, and that of a failed task, as a
+      - The module results, keyed by topology name. An empty result, or the result of a failed task, is shown as a
         failure.
     type: dict
     required: true
   failures:
     description:
-      - The reasons of failed runs, by the names of the topologies, for results that do not contain them.
+      - The error messages of failed runs, keyed by topology name. Use it if a result does not contain its own error
+        message.
     type: dict
     default: {}
   page:
@@ -45,7 +46,7 @@ options:
     default: Clusters
   refresh:
     description:
-      - After what time a browser loads the page again. V(0) is for never.
+      - How often a browser reloads the page. V(0) turns reloading off.
     type: str
     default: "0"
   mode:
@@ -65,7 +66,8 @@ attributes:
       no change.
     support: full
     details:
-      - The files are written each time. The task is changed only if something other than the times in them is new.
+      - The files are written on every run. The task reports a change only if something other than timestamps and
+        durations differs.
   platform:
     description: Platforms that the module runs on.
     support: full

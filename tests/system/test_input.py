@@ -71,7 +71,7 @@ def test_pause_as_a_date_and_as_a_duration(ansible: Ansible, tmp_path: Path, nod
     write(tmp_path, {"chat": static(nodes[0].name)}, file.name)
     pause = ("selfheal.cluster.pause", "-i", str(file), "-e")
     assert "nothing is changed before" in ansible.playbook(*pause, "for=1h30m").ok().text
-    assert "it is not paused" in ansible.playbook(*pause, "for=0s").ok().text
+    assert "not paused" in ansible.playbook(*pause, "for=0s").ok().text
 
 
 def test_cookie_that_yaml_turned_into_a_number(ansible: Ansible, nodes: list[Beam]) -> None:

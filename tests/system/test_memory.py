@@ -31,11 +31,11 @@ def test_runs_share_a_limit_and_a_pause(ansible: Ansible, tmp_path: Path) -> Non
         lists(3)
         paused = run("pause", "-e", "for=2h", "-e", "why=upgrade")
         assert "(upgrade, " in paused
-        assert "Others go on, unless the topology says paused_until" in paused
+        assert "paused_until" in paused
         assert "nothing is changed before" in run("converge")
         assert len(nodes[0].peers()) == 3
 
-        assert "it is not paused" in run("pause", "-e", "for=0")
+        assert "not paused" in run("pause", "-e", "for=0")
         assert f"pruned {nodes[3].name}" in run("converge")
         lists(2)
         assert "max_prune" in run("converge")
