@@ -1,10 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fixture that gives real servers more time than the drivers do, since the tests share few cores.
+"""A fixture that doubles the drivers' timeouts, because the tests and their servers share few cores.
 
-Only the limits after which a driver gives up are scaled, and only in the process of the tests: a run through Ansible
-has the real ones. A test that sets one of them itself overrides this.
+It applies only inside the test process: a run through Ansible uses the real timeouts. A test can override a timeout.
 """
 
 from __future__ import annotations
@@ -16,12 +15,12 @@ import pytest
 _FACTOR = 2
 _LIMITS = {
     "common.polling": ("SETTLE", "UNCHANGED"),
-    "common.beam.members": ("_OUT",),
-    "ejabberd.changes": ("_JOINED", "_OFF"),
-    "erlang.connector": ("_ALONE",),
-    "erlang.pruner": ("_STEADY", "_ALONE"),
+    "common.beam.members": ("_REMOVAL_TIMEOUT",),
+    "ejabberd.changes": ("_LISTED_TIMEOUT", "_FORGET_TIMEOUT"),
+    "erlang.connector": ("_LEAVE_TIMEOUT",),
+    "erlang.pruner": ("_SYNC_TIMEOUT", "_DISCONNECT_TIMEOUT"),
     "etcd.members": ("_COMMIT",),
-    "exec.changes": ("_LISTED", "_OUT"),
+    "exec.changes": ("_CONNECT_TIMEOUT", "_REMOVAL_TIMEOUT"),
     "rabbitmq.changes": ("_REPLICAS",),
     "table_driver": ("_AGREE", "_RETRY"),
 }

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The round on real Erlang nodes in each of their modes."""
+"""Tests of converging real Erlang nodes, with each combination of kernel settings."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def five(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
         yield nodes
 
 
-def test_isolated_nodes_become_one_mesh_and_a_prune_costs_the_others_nothing(five: list[Beam]) -> None:
+def test_isolated_nodes_form_a_mesh_and_a_prune_keeps_the_other_links(five: list[Beam]) -> None:
     result = heal(five)
     assert (result["changed"], result["converged"]) == (True, True)
     assert is_whole(five)
@@ -50,7 +50,7 @@ def test_isolated_nodes_become_one_mesh_and_a_prune_costs_the_others_nothing(fiv
     assert heal(staying)["changed"] is False
 
 
-def test_check_mode_predicts_the_edges(five: list[Beam]) -> None:
+def test_check_mode_predicts_the_new_links(five: list[Beam]) -> None:
     predicted = heal(five, check=True)
     assert all(not node.peers() for node in five)
     result = heal(five)
@@ -58,7 +58,7 @@ def test_check_mode_predicts_the_edges(five: list[Beam]) -> None:
     assert predicted["diff"]["after"] == result["diff"]["after"]
 
 
-def test_a_prune_and_a_join_in_one_round(five: list[Beam]) -> None:
+def test_prune_and_join_complete_in_one_round(five: list[Beam]) -> None:
     *old, newcomer = five
     assert heal(old)["converged"]
     forget(old)
@@ -77,7 +77,7 @@ def test_a_prune_and_a_join_in_one_round(five: list[Beam]) -> None:
 
 
 @pytest.mark.long
-def test_pruning_one_of_twenty_live_nodes_costs_the_other_nineteen_not_one_link(
+def test_pruning_one_of_twenty_live_nodes_keeps_all_other_links(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     tries = 20
@@ -97,7 +97,7 @@ def test_pruning_one_of_twenty_live_nodes_costs_the_other_nineteen_not_one_link(
     with capsys.disabled():
         clean = tries - len(costs)
         print(f"\npruned 1 of 20 live nodes {tries} times: {clean} times without one nodedown among the other 19")
-    assert costs == {}, "of each try: what was lost, whether the rest is whole, the stray's peers, what was lost then"
+    assert costs == {}, "per attempt: lost links, rest is whole, peers of the pruned node, links lost in the rejoin"
 
 
 def test_several_live_nodes_are_pruned_at_once() -> None:
@@ -111,7 +111,7 @@ def test_several_live_nodes_are_pruned_at_once() -> None:
 
 
 @pytest.mark.parametrize("sizes", [(12, 8), (6, 5, 1)])
-def test_a_split_cluster_is_healed_and_nobody_loses_a_link(sizes: Sequence[int]) -> None:
+def test_split_cluster_is_healed_without_losing_a_link(sizes: Sequence[int]) -> None:
     with beams(sum(sizes)) as nodes:
         rest = list(nodes)
         for size in sizes:
@@ -128,7 +128,7 @@ def test_a_split_cluster_is_healed_and_nobody_loses_a_link(sizes: Sequence[int])
 
 @pytest.fixture
 def refusing() -> Iterator[list[Beam]]:
-    """Six nodes of which two refuse each other, so that the mesh looks linked and isn't whole."""
+    """Six nodes, two of which reject each other's cookie, so that the mesh is connected but incomplete."""
     with beams(6) as nodes:
         one, other = nodes[3:5]
         one.eval(f"erlang:set_cookie('{other.name}', other)")
@@ -137,7 +137,7 @@ def refusing() -> Iterator[list[Beam]]:
         yield nodes
 
 
-def test_members_that_cannot_be_whole_where_they_are_leave_and_rejoin(refusing: list[Beam]) -> None:
+def test_members_with_missing_links_leave_and_rejoin(refusing: list[Beam]) -> None:
     one, other = refusing[3:5]
     one.eval(f"erlang:set_cookie('{other.name}', erlang:get_cookie())")
     bystanders = [node for node in refusing if node not in (one, other)]
@@ -148,11 +148,11 @@ def test_members_that_cannot_be_whole_where_they_are_leave_and_rejoin(refusing: 
 
 
 @pytest.mark.long
-def test_members_that_refuse_each_other_are_told_and_not_torn_again_and_again(refusing: list[Beam]) -> None:
+def test_members_that_reject_each_other_are_reported_and_not_rejoined_repeatedly(refusing: list[Beam]) -> None:
     result = heal(refusing)
     assert not result["converged"]
     ups = [node.ups().count(peer.name) for node in refusing for peer in refusing]
-    assert max(ups) <= 10, "two in each of its five rounds: the connect, and what the mesh does with it"
+    assert max(ups) <= 10, "at most two in each of five rounds: the driver's connect and the mesh's own"
     assert any(not heal(refusing)["changed"] for _later in range(6))
     forget(refusing)
     for _later in range(2):
@@ -162,7 +162,7 @@ def test_members_that_refuse_each_other_are_told_and_not_torn_again_and_again(re
     assert lost(refusing) == {}
 
 
-def test_before_otp_25_1_a_node_leaves_while_global_sleeps(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_before_otp_25_1_a_node_leaves_with_global_suspended(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pruner, "_LEAVE", RemoteCall("global", "not_there_yet", []))
     with beams(6) as nodes:
         join(nodes)
@@ -171,10 +171,10 @@ def test_before_otp_25_1_a_node_leaves_while_global_sleeps(monkeypatch: pytest.M
         assert lost(staying, but=[stray]) == {}
         assert is_whole(staying)
         assert not stray.peers()
-        assert heal(nodes)["converged"], "global is awake again"
+        assert heal(nodes)["converged"], "global was resumed"
 
 
-def test_a_frozen_stray_is_left_to_its_peers() -> None:
+def test_frozen_undesired_node_is_not_pruned() -> None:
     with beams(4) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -200,7 +200,7 @@ def test_a_frozen_member_is_kept_as_long_as_discovery_lists_it() -> None:
         assert lost(nodes) == {}
 
 
-def test_a_node_that_reconnects_itself_is_told_and_not_fought_for_ever() -> None:
+def test_node_that_reconnects_itself_is_reported_after_one_round() -> None:
     with beams(4) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -208,11 +208,11 @@ def test_a_node_that_reconnects_itself_is_told_and_not_fought_for_ever() -> None
         result = heal(staying)
         assert not result["converged"]
         assert result["rounds"] == 1
-        assert any("something inside it connects it" in warning for warning in result["warnings"])
+        assert any("reconnected by itself" in warning for warning in result["warnings"])
         assert lost(staying, but=[stray]) == {}
 
 
-def test_black_holes_cost_one_time_out_together_and_the_others_are_converged_meanwhile() -> None:
+def test_unresponsive_nodes_share_one_timeout_and_the_others_converge() -> None:
     with beams(4) as nodes:
         holes = [socket.create_server((address, nodes[0].port)) for address in loopback_addresses(10)]
         try:
@@ -227,7 +227,7 @@ def test_black_holes_cost_one_time_out_together_and_the_others_are_converged_mea
         assert {refused["reason"] for refused in result["refused"]} == {"no_answer"}
 
 
-def test_a_dead_member_is_tried_by_a_member_once() -> None:
+def test_failed_connect_to_a_dead_member_is_reported_with_its_cause() -> None:
     with beams(3) as nodes:
         nodes[2].kill()
         result = heal(nodes)
@@ -236,11 +236,11 @@ def test_a_dead_member_is_tried_by_a_member_once() -> None:
         events = {event["event"]: event for event in result["events"]}
         assert events.keys() == {"connect_failed", "joined", "verdict_changed"}
         known = result["unreachable_nodes"][nodes[2].name]
-        assert events["connect_failed"]["reason"].endswith(f" could not reach it, and from here: {known}")
+        assert events["connect_failed"]["reason"].endswith(f"failed with: {known}")
         assert "Connection refused" in result["unreachable_nodes"][nodes[2].name]
 
 
-def test_a_wrong_cookie_is_told_as_such_for_each_member() -> None:
+def test_wrong_cookie_is_reported_for_each_member() -> None:
     with beams(2) as nodes, beams(1, cookie="another-cookie") as strangers:
         with pytest.raises(RoundError) as caught:
             heal(nodes, driver_config={"cookie": "wrong-cookie"})
@@ -254,7 +254,7 @@ def test_a_wrong_cookie_is_told_as_such_for_each_member() -> None:
         assert list(result["unreachable_nodes"]) == [stranger.name]
 
 
-def test_above_max_prune_nobody_is_pruned() -> None:
+def test_no_node_is_pruned_above_max_prune() -> None:
     with beams(5) as nodes:
         join(nodes)
         result = heal(nodes[2:])
@@ -264,7 +264,7 @@ def test_above_max_prune_nobody_is_pruned() -> None:
         assert lost(nodes) == {}
 
 
-def test_libclusters_own_functions_mean_the_safe_way() -> None:
+def test_libcluster_default_functions_use_the_safe_prune() -> None:
     with beams(4) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -278,7 +278,7 @@ def test_libclusters_own_functions_mean_the_safe_way() -> None:
         assert lost(staying, but=[stray]) == {}
 
 
-def test_functions_of_ones_own_are_called_on_each_pair() -> None:
+def test_custom_functions_are_called_for_each_pair() -> None:
     with beams(3) as nodes:
         own: dict[str, Any] = {
             "connect": ["net_kernel", "hidden_connect_node", []],
@@ -299,7 +299,7 @@ def test_functions_of_ones_own_are_called_on_each_pair() -> None:
         assert {pruned["node"] for pruned in result["pruned"]} == {nodes[2].name}
 
 
-def test_a_function_that_is_not_there_is_told_by_name_and_arity() -> None:
+def test_missing_custom_function_is_reported_with_name_and_arity() -> None:
     with beams(2) as nodes:
         result = heal(nodes, connect=["chat", "join", ["a"]])
         observers = "|".join(re.escape(node.name) for node in nodes)
@@ -310,13 +310,13 @@ def test_a_function_that_is_not_there_is_told_by_name_and_arity() -> None:
             heal(nodes, list_nodes=["chat", "members", []])
 
 
-def test_a_function_that_fails_inside_is_not_called_missing() -> None:
+def test_custom_function_that_fails_internally_is_not_reported_as_missing() -> None:
     with beams(2) as nodes:
         result = heal(nodes, connect=["erlang", "apply", ["chat", "join"]])
         assert not any("has no function" in warning for warning in result["warnings"])
 
 
-def test_looking_adds_no_atom_to_the_members() -> None:
+def test_observing_leaks_no_atoms_on_the_members() -> None:
     with beams(2) as nodes:
 
         def atoms() -> str:
@@ -328,7 +328,7 @@ def test_looking_adds_no_atom_to_the_members() -> None:
         assert atoms() == atoms()
 
 
-def test_hidden_members_are_linked_one_by_one_and_cost_the_visible_ones_nothing() -> None:
+def test_hidden_members_are_linked_in_pairs_and_visible_members_keep_their_links() -> None:
     with beams(2) as visible, beams(2, port=visible[0].port, arguments=["-hidden"]) as hidden:
         nodes = [*visible, *hidden]
         result = heal(nodes)
@@ -354,7 +354,7 @@ def test_a_member_that_discovery_knows_by_another_name_is_not_pruned() -> None:
         assert lost(nodes) == {}
 
 
-def test_what_nobody_saw_is_not_called_done(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_prune_that_no_member_confirms_is_not_reported_as_done(monkeypatch: pytest.MonkeyPatch) -> None:
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The round on real Erlang nodes that speak TLS and verify each other."""
+"""Tests of converging real Erlang nodes that use mutual TLS."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def driver_config(authority: CertificateAuthority) -> dict[str, Any]:
     return {"tls": {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("ansible"))}}
 
 
-def test_a_split_is_healed_and_a_prune_costs_the_others_nothing(
+def test_split_is_healed_and_a_prune_keeps_the_other_links(
     authority: CertificateAuthority, driver_config: dict[str, Any]
 ) -> None:
     with beams(5, tls=NodeTls(authority)) as nodes:
@@ -57,11 +57,11 @@ def test_a_split_is_healed_and_a_prune_costs_the_others_nothing(
         assert heal(staying, driver_config=driver_config)["changed"] is False
 
 
-def test_a_member_with_a_bad_certificate_is_told_and_the_others_converge(
+def test_member_with_a_bad_certificate_is_reported_and_the_others_converge(
     authority: CertificateAuthority, driver_config: dict[str, Any], tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     good = NodeTls(authority)
-    foreign = NodeTls(authority, signer=CertificateAuthority(tmp_path_factory.mktemp("foreign"), "somebody else"))
+    foreign = NodeTls(authority, signer=CertificateAuthority(tmp_path_factory.mktemp("foreign"), "other CA"))
     made: list[str] = []
 
     def options(address: str) -> Path:
@@ -82,7 +82,7 @@ def test_a_member_with_a_bad_certificate_is_told_and_the_others_converge(
         assert is_whole(sound)
 
 
-def test_a_black_hole_costs_one_time_out(authority: CertificateAuthority, driver_config: dict[str, Any]) -> None:
+def test_unresponsive_node_costs_one_timeout(authority: CertificateAuthority, driver_config: dict[str, Any]) -> None:
     with beams(3, tls=NodeTls(authority)) as nodes, socket.socket() as hole:
         join(nodes)
         (address,) = loopback_addresses(1)
@@ -92,27 +92,27 @@ def test_a_black_hole_costs_one_time_out(authority: CertificateAuthority, driver
         with within(6, work=1.5):
             result = heal([*nodes, name], driver_config={**driver_config, "timeout": 6.0})
         assert not result["changed"]
-        assert "said nothing and did not finish the TLS handshake within 6 s" in result["unreachable_nodes"][name]
+        assert "sent no data and did not finish the TLS handshake within 6 s" in result["unreachable_nodes"][name]
         assert not any(name in node.names("nodes(known)") for node in nodes), "no member was asked to connect it"
 
 
-def test_a_cluster_that_wants_other_certificates_than_ours_fails_and_nothing_is_changed(
+def test_wrong_tls_options_fail_the_run_and_change_nothing(
     authority: CertificateAuthority, driver_config: dict[str, Any]
 ) -> None:
     tls = driver_config["tls"]
     with beams(2, tls=NodeTls(authority)) as nodes:
         with pytest.raises(RoundError, match="set driver_config.tls.client_cert and client_key"):
             heal(nodes, driver_config={"tls": {"ca_cert": tls["ca_cert"]}})
-        with pytest.raises(RoundError, match="speaks TLS: set driver_config.tls"):
+        with pytest.raises(RoundError, match="requires TLS: set driver_config.tls"):
             heal(nodes)
-        with pytest.raises(RoundError, match="give that authority's certificate as driver_config.tls.ca_cert"):
+        with pytest.raises(RoundError, match="set driver_config.tls.ca_cert"):
             heal(nodes, driver_config={"tls": {**tls, "ca_cert": None}})
         with pytest.raises(OptionError, match="driver_config.tls.ca_cert: there is no file"):
             heal(nodes, driver_config={"tls": {**tls, "ca_cert": "/nowhere/ca.crt"}})
         assert not any(node.peers() for node in nodes)
 
 
-def test_the_example_of_the_docs(
+def test_tls_configuration_from_the_guide_works(
     authority: CertificateAuthority, driver_config: dict[str, Any], tmp_path: Path
 ) -> None:
     (example,) = [block.text for block in guide("erlang") if block.text.startswith("[{server,")]
@@ -133,7 +133,7 @@ def test_the_example_of_the_docs(
 
 
 class TestAsTheUserRunsIt:
-    def test_the_module(
+    def test_module_converges_over_tls_and_reports_bad_options(
         self, ansible: Ansible, authority: CertificateAuthority, driver_config: dict[str, Any], tmp_path: Path
     ) -> None:
         with beams(3, tls=NodeTls(authority)) as nodes:
@@ -149,7 +149,7 @@ class TestAsTheUserRunsIt:
             options["driver_config"]["tls"] = {}
             failed = ansible.task(MEMBERSHIP, **options)
             assert failed.code != 0
-            assert "not signed by an authority that is known here" in result_of(failed)["msg"]
+            assert "not signed by a trusted CA" in result_of(failed)["msg"]
 
             options["driver_config"]["tls"] = {"client_cert": str(authority.certificate)}
             failed = ansible.task(MEMBERSHIP, **options)
@@ -157,7 +157,7 @@ class TestAsTheUserRunsIt:
             assert "contains no private key" in result_of(failed)["msg"]
             assert "Traceback" not in failed.output
 
-    def test_an_inventory_hands_the_options_on(
+    def test_inventory_passes_the_tls_options_to_the_playbook(
         self, ansible: Ansible, authority: CertificateAuthority, driver_config: dict[str, Any], tmp_path: Path
     ) -> None:
         with beams(3, tls=NodeTls(authority)) as nodes:

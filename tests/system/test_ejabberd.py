@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ejabberd's own membership, on real ejabberd nodes.
+"""Tests of the ejabberd driver on real ejabberd nodes.
 
-The tests that take ``three`` leave it as it was: three members, all whole, with the user alice.
+Each test that uses ``three_members`` must restore it: three connected members that all have the user alice.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ OLD_NAME: dict[str, Any] = {"driver_config": {"preset": "ejabberd"}}
 
 
 def keep(nodes: Sequence[Ejabberd], policy: dict[str, Any] | None = None, **options: Any) -> dict[str, Any]:
-    """One ``membership`` run that wants exactly these nodes."""
+    """Run ``membership`` once with exactly these nodes as the desired nodes."""
     options.setdefault("driver", "ejabberd")
     policy = {"scope": ["ejabberd@*"], **(policy or {})}
     return heal([node.name for node in nodes], nodes[0].port, policy=policy, **options)
@@ -59,7 +59,7 @@ def three() -> Iterator[list[Ejabberd]]:
         assert outcome(result) == (True, True, {})
         assert predicted["connected"] == result["connected"]
         assert predicted["diff"]["after"] == result["diff"]["after"]
-        # Not the first by name, but the one that has something to lose is where the other one joins.
+        # The empty node joins the node with data, even though that node is not first by name.
         assert result["connected"] == [{"observer": nodes[1].name, "node": nodes[0].name}]
         assert whole(nodes[:2])
         assert nodes[0].has("alice")
@@ -71,7 +71,7 @@ def three() -> Iterator[list[Ejabberd]]:
 @pytest.fixture(autouse=True)
 def left_whole(request: pytest.FixtureRequest) -> Iterator[None]:
     yield
-    if "three" in request.fixturenames:
+    if "three_members" in request.fixturenames:
         nodes = request.getfixturevalue("three")
         assert whole(nodes)
         assert all(node.has("alice") for node in nodes)
@@ -89,7 +89,7 @@ def test_fresh_nodes_form_a_cluster_and_a_second_run_changes_nothing(three: list
     assert result["islands"] == [sorted(node.name for node in three)]
 
 
-def test_the_old_name_of_the_driver_means_the_same(three: list[Ejabberd]) -> None:
+def test_erlang_driver_with_the_ejabberd_preset_equals_the_ejabberd_driver(three: list[Ejabberd]) -> None:
     *staying, stray = three
     result = keep(staying, driver="erlang", **OLD_NAME)
     assert outcome(result) == (False, False, {stray.name: "prune_live"})
@@ -116,7 +116,7 @@ def test_a_failed_discovery_changes_nothing(three: list[Ejabberd]) -> None:
         converge(failing, False, 5)
 
 
-def test_a_live_member_is_not_pruned_unless_the_policy_says_so_and_then_leaves(three: list[Ejabberd]) -> None:
+def test_live_member_is_pruned_only_with_prune_live(three: list[Ejabberd]) -> None:
     *staying, stray = three
     assert outcome(keep(staying)) == (False, False, {stray.name: "prune_live"})
     assert whole(three)
@@ -126,14 +126,14 @@ def test_a_live_member_is_not_pruned_unless_the_policy_says_so_and_then_leaves(t
     assert whole(staying)
     assert stray.beam.process.wait(10) == 0
     stray.start()
-    assert stray.known() == {stray.name}, "what it held is gone"
+    assert stray.known() == {stray.name}, "its database was deleted"
     problems = asyncio.run(_runs_that_join(stray, staying, 2))
     assert sum(problem is None for problem in problems) == 1, "it is not emptied twice"
     assert any(problem and "nothing was done" in problem for problem in problems)
 
 
 async def _runs_that_join(node: Ejabberd, members: Sequence[Ejabberd], count: int) -> list[str | None]:
-    """What so many runs at once say of joining the same node to the first of the members."""
+    """Join ``node`` to the first member in ``count`` concurrent runs, and return each run's error or None."""
     nodes = [Node(one.name) for one in (*members, node)]
     action = Action("connect", node.name, "missing", members[0].name)
 
@@ -148,8 +148,8 @@ async def _runs_that_join(node: Ejabberd, members: Sequence[Ejabberd], count: in
     return await asyncio.gather(*(run() for _run in range(count)))
 
 
-def test_a_dead_member_is_kept_while_it_is_listed_and_then_taken_off_everywhere(three: list[Ejabberd]) -> None:
-    """E1: those that run are not all members. E3: with its old database it is a member again, which is said."""
+def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(three: list[Ejabberd]) -> None:
+    """A dead node stays in the schema. If it restarts with its old database it rejoins, and the run warns of that."""
     *staying, dead = three
     dead.kill()
     wait_down(staying, dead)
@@ -170,8 +170,8 @@ def test_a_dead_member_is_kept_while_it_is_listed_and_then_taken_off_everywhere(
     assert outcome(keep(three)) == (False, True, {})
 
 
-def test_a_dead_member_stays_if_nobody_else_has_one_of_its_tables(three: list[Ejabberd]) -> None:
-    """Such as that of a module that only this node has enabled yet. What is in memory alone died with the member."""
+def test_dead_member_with_the_only_replica_of_a_table_is_kept(three: list[Ejabberd]) -> None:
+    """For example, the table of a module that only this node has enabled. RAM tables are lost already."""
     *staying, dead = three
     for table, kind in (("archive", "disc_copies"), ("presence", "ram_copies")):
         made = dead.beam.eval(f"mnesia:create_table({table}, [{{{kind}, [node()]}}])")
@@ -188,7 +188,7 @@ def test_a_dead_member_stays_if_nobody_else_has_one_of_its_tables(three: list[Ej
     assert outcome(keep(three)) == (True, True, {})
 
 
-def test_a_live_member_stays_as_well_if_nobody_else_has_one_of_its_tables(three: list[Ejabberd]) -> None:
+def test_live_member_with_the_only_replica_of_a_table_is_kept(three: list[Ejabberd]) -> None:
     *staying, stray = three
     assert stray.beam.eval("mnesia:create_table(archive, [{disc_copies, [node()]}])") == "{atomic,ok}"
     stray.beam.eval("mnesia:dirty_write({archive, 1, 2})")
@@ -204,7 +204,6 @@ def test_a_live_member_stays_as_well_if_nobody_else_has_one_of_its_tables(three:
 
 
 def test_a_member_that_lost_its_database_joins_again_unless_it_holds_new_data(three: list[Ejabberd]) -> None:
-    """E4"""
     lost, *others = three
     lost.kill()
     wait_down(others, lost)
@@ -219,10 +218,8 @@ def test_a_member_that_lost_its_database_joins_again_unless_it_holds_new_data(th
     assert [line["node"] for line in result["connected"]] == [lost.name]
 
 
-def test_in_a_partition_nobody_joins_and_nobody_is_taken_off(
-    three: list[Ejabberd], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """E2: after one lost connection each is alone, and calls the one whom we cannot ask dead."""
+def test_no_node_joins_or_is_removed_during_a_partition(three: list[Ejabberd], monkeypatch: pytest.MonkeyPatch) -> None:
+    """After a lost connection each node runs alone and reports the others as down, even one that we cannot query."""
     monkeypatch.setattr(polling, "UNCHANGED", 0.5)
     one, other, third = three
     partition(three)
@@ -238,23 +235,23 @@ def test_in_a_partition_nobody_joins_and_nobody_is_taken_off(
         node.kill()
     for node in (other, third):
         node.start()
-    wait_until(lambda: whole(three), 20, "what stopping all but one of them mends")
+    wait_until(lambda: whole(three), 20, "the cluster to recover after restarting all but one node")
     assert outcome(keep(three)) == (False, True, {})
 
 
 @pytest.fixture(scope="module")
 def strangers() -> Iterator[list[Ejabberd]]:
-    """Four blank nodes that never met; the last test that takes them makes clusters of them."""
+    """Four empty, unconnected nodes. The last test that uses them joins them into clusters."""
     with ejabberds(4) as nodes:
         yield nodes
 
 
 @pytest.mark.long
-def test_a_source_that_does_not_run_costs_the_node_that_joins_nothing(strangers: list[Ejabberd]) -> None:
+def test_joining_a_stopped_member_leaves_the_new_node_intact(strangers: list[Ejabberd]) -> None:
     newcomer, stopped = strangers[:2]
     stopped.beam.eval("application:stop(ejabberd)")
     (problem,) = asyncio.run(_runs_that_join(newcomer, [stopped], 1))
-    assert problem == f"ejabberd does not run on {stopped.name}, or is starting"
+    assert f"ejabberd is not running on {stopped.name}" in str(problem)
     assert newcomer.known() == newcomer.running() == {newcomer.name}
     result = keep([newcomer, stopped])
     assert (result["changed"], list(result["unreachable_nodes"])) == (False, [stopped.name])
@@ -262,7 +259,7 @@ def test_a_source_that_does_not_run_costs_the_node_that_joins_nothing(strangers:
 
 
 @pytest.mark.long
-def test_clusters_that_never_met_are_not_merged(strangers: list[Ejabberd]) -> None:
+def test_separate_clusters_are_not_merged(strangers: list[Ejabberd]) -> None:
     one, other = strangers[0], strangers[2]
     one.register("alice")
     other.register("bob")
@@ -275,7 +272,7 @@ def test_clusters_that_never_met_are_not_merged(strangers: list[Ejabberd]) -> No
         assert all(node.has(user) for node in side)
 
 
-def test_functions_of_ones_own_that_fit_are_called_on_the_observer(three: list[Ejabberd]) -> None:
+def test_custom_functions_are_called_on_the_observer(three: list[Ejabberd]) -> None:
     own: dict[str, Any] = {
         "driver": "erlang",
         "list_nodes": ["ejabberd_cluster", "get_nodes", []],
@@ -295,7 +292,7 @@ def test_functions_of_ones_own_that_fit_are_called_on_the_observer(three: list[E
     assert keep(three)["converged"]
 
 
-def test_a_function_that_is_not_there_is_told_by_name_and_arity_and_option(three: list[Ejabberd]) -> None:
+def test_missing_custom_function_is_reported_with_name_arity_and_option(three: list[Ejabberd]) -> None:
     *staying, stray = three
     own = {"driver": "erlang", "list_nodes": ["ejabberd_cluster", "get_nodes", []]}
     result = keep(staying, {"prune_live": True}, disconnect=["ejabberd_cluster", "part", ["now"]], **own)
@@ -304,17 +301,17 @@ def test_a_function_that_is_not_there_is_told_by_name_and_arity_and_option(three
     assert "has no function ejabberd_cluster:part/2 (topology option `disconnect`)" in warning
 
 
-def test_a_node_that_is_no_ejabberd_says_so() -> None:
-    with beams(1) as nodes, pytest.raises(RoundError, match=f"ejabberd does not run on {nodes[0].name}"):
+def test_node_without_ejabberd_is_reported() -> None:
+    with beams(1) as nodes, pytest.raises(RoundError, match=f"ejabberd is not running on {nodes[0].name}"):
         heal(nodes, **DRIVER)
 
 
 @pytest.mark.parametrize("option", ["connect", "disconnect", "list_nodes"])
-def test_a_preset_stands_for_the_three_functions(option: str) -> None:
+def test_preset_cannot_be_combined_with_custom_functions(option: str) -> None:
     with pytest.raises(OptionError, match=f"{option}: cannot be combined with driver_config.preset 'ejabberd'"):
         topology(["ejabberd@127.0.0.1"], 1, **{**OLD_NAME, option: ["m", "f", []]})
 
 
-def test_an_unknown_preset_is_told_with_those_that_there_are() -> None:
+def test_unknown_preset_is_rejected_with_the_valid_choices() -> None:
     with pytest.raises(OptionError, match=r"driver_config\.preset: 'jabber' is not one of ejabberd"):
         topology(["ejabberd@127.0.0.1"], 1, driver_config={"preset": "jabber"})

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Members that do not connect each other by themselves (``dist_auto_connect``)."""
+"""Tests with Erlang nodes that do not reconnect automatically (``dist_auto_connect`` is ``once`` or ``never``)."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.harness.waiting import wait_until
 
 @pytest.fixture(params=["once", "never"])
 def six(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
-    """A mesh that was whole once, so that no member connects another one again."""
+    """Six fully connected nodes that will not reconnect lost links by themselves."""
     with beams(6, arguments=["-kernel", "dist_auto_connect", request.param]) as nodes:
         assert heal(nodes)["converged"]
         assert is_whole(nodes)
@@ -29,7 +29,7 @@ def _part(nodes: Sequence[Beam]) -> None:
     wait_until(lambda: not any(node.peers() for node in nodes), 30, "all to be alone")
 
 
-def test_two_halves_are_healed_and_nobody_loses_a_link(six: list[Beam]) -> None:
+def test_split_is_healed_without_losing_a_link(six: list[Beam]) -> None:
     _part(six)
     for half in (six[:3], six[3:]):
         assert heal(half)["converged"]
@@ -43,10 +43,10 @@ def test_two_halves_are_healed_and_nobody_loses_a_link(six: list[Beam]) -> None:
 
 
 @pytest.mark.parametrize("auto_connect", ["once", "never"])
-def test_a_link_that_is_missing_alone_is_made(auto_connect: str) -> None:
-    """The link is cut out of a steady mesh, which only lasts without ``prevent_overlapping_partitions``.
+def test_single_missing_link_is_restored(auto_connect: str) -> None:
+    """Cut one link of a synchronised mesh, which stays cut only without ``prevent_overlapping_partitions``.
 
-    A mesh that is built by hand without that link sometimes leaves ``global`` unfinished for good (OTP 25).
+    Building the mesh without that link instead can leave ``global`` unsynchronised forever (OTP 25).
     """
     with beams(6, pop=False, arguments=["-kernel", "dist_auto_connect", auto_connect]) as six:
         assert heal(six)["converged"]
@@ -61,7 +61,7 @@ def test_a_link_that_is_missing_alone_is_made(auto_connect: str) -> None:
         wait_whole(six)
 
 
-def test_a_prune_costs_the_others_nothing_and_it_can_come_back(six: list[Beam]) -> None:
+def test_pruned_node_can_rejoin_and_the_others_keep_their_links(six: list[Beam]) -> None:
     forget(six)
     *staying, stray = six
     assert heal(staying)["converged"]

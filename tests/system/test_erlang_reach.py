@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How often epmd is asked, of real nodes that share a real one."""
+"""Tests of how many epmd queries the driver makes for real nodes that share one epmd."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def registered() -> Iterator[tuple[list[Beam], int]]:
 
 
 class Relay(socketserver.ThreadingTCPServer):
-    """Passes requests on to an epmd, but for ``refused`` kinds, and remembers each one's kind."""
+    """An epmd proxy that records the type of each request, and drops the types in ``refused``."""
 
     daemon_threads = True
 
@@ -72,7 +72,7 @@ def views(names: list[str], server: Relay) -> dict[str, Any]:
     return {**seen, "read": {name for name in names if name not in seen["unreachable_nodes"]}}
 
 
-def test_who_shares_an_epmd_is_looked_up_at_once(registered: tuple[list[Beam], int]) -> None:
+def test_nodes_that_share_an_epmd_are_looked_up_in_one_query(registered: tuple[list[Beam], int]) -> None:
     nodes, port = registered
     names = [node.name for node in nodes]
     with relay(port) as server:
@@ -80,14 +80,14 @@ def test_who_shares_an_epmd_is_looked_up_at_once(registered: tuple[list[Beam], i
     assert server.kinds == [NAMES]
 
 
-def test_who_does_not_is_asked_for_alone(registered: tuple[list[Beam], int]) -> None:
+def test_single_node_is_looked_up_with_a_port_query(registered: tuple[list[Beam], int]) -> None:
     nodes, port = registered
     with relay(port) as server:
         assert views([nodes[0].name], server)["read"] == {nodes[0].name}
     assert server.kinds == [PORT]
 
 
-def test_an_epmd_that_lists_nobody_is_asked_for_each(registered: tuple[list[Beam], int]) -> None:
+def test_each_node_is_looked_up_separately_if_the_names_query_fails(registered: tuple[list[Beam], int]) -> None:
     nodes, port = registered
     names = [node.name for node in nodes]
     with relay(port, refused=NAMES) as server:
@@ -95,11 +95,11 @@ def test_an_epmd_that_lists_nobody_is_asked_for_each(registered: tuple[list[Beam
     assert sorted(server.kinds) == [NAMES, PORT, PORT, PORT]
 
 
-def test_who_is_not_registered_is_asked_for_and_named(registered: tuple[list[Beam], int]) -> None:
+def test_unregistered_node_is_looked_up_separately_and_reported(registered: tuple[list[Beam], int]) -> None:
     nodes, port = registered
     names, gone = [node.name for node in nodes], f"{BASENAME}9@{ADDRESS}"
     with relay(port) as server:
         seen = views([*names, gone], server)
     assert seen["read"] == set(names)
-    assert seen["unreachable_nodes"][gone].endswith("knows no such node: is it running?")
+    assert "not registered with epmd" in seen["unreachable_nodes"][gone]
     assert sorted(server.kinds) == [NAMES, PORT]

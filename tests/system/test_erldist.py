@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The distribution client against real nodes."""
+"""Tests of the Erlang distribution client against real nodes."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ OWN_NAME = "selfheal-test@127.0.0.1"
 
 @pytest.fixture(scope="module")
 def node() -> Iterator[Beam]:
-    """On a fixed port, without epmd."""
+    """A node on a fixed port, without epmd."""
     with beams(1) as (one,):
         yield one
 
@@ -91,34 +91,34 @@ async def until(condition: Callable[[], bool], timeout: float) -> None:
 
 
 class TestReaching:
-    def test_a_fixed_port_without_epmd(self, node: Beam) -> None:
+    def test_connects_to_a_fixed_port_without_epmd(self, node: Beam) -> None:
         assert call(node, "erlang", "node") == node.name
 
-    def test_through_epmd_on_a_port_of_its_own(self, registered: Beam, epmd_port: int) -> None:
+    def test_connects_through_epmd_on_a_custom_port(self, registered: Beam, epmd_port: int) -> None:
         assert call(registered, "erlang", "node", epmd_port=epmd_port) == registered.name
 
-    def test_a_short_name_whose_host_is_resolved(self, epmd_port: int) -> None:
+    def test_host_of_a_short_name_is_resolved(self, epmd_port: int) -> None:
         with beam("short@localhost", "127.0.0.1", port=None, epmd_port=epmd_port, short=True) as short:
             assert call(short, "erlang", "node", epmd_port=epmd_port) == "short@localhost"
 
-    def test_an_address_that_is_not_in_the_name(self, epmd_port: int) -> None:
+    def test_address_overrides_the_host_in_the_node_name(self, epmd_port: int) -> None:
         with beam("far@name.invalid", "127.0.0.1", port=None, epmd_port=epmd_port) as far:
             name = call(far, "erlang", "node", address="127.0.0.1", epmd_port=epmd_port)
             assert name == "far@name.invalid"
 
-    def test_ipv6(self) -> None:
+    def test_connects_over_ipv6(self) -> None:
         with beam("six@::1", "::1", port=free_port("::1")) as six:
             assert call(six, "erlang", "node") == "six@::1"
             with pytest.raises(CookieRejected, match=rf"six@::1 \(\[::1\]:{six.port}\)"):
                 call(six, "erlang", "node", cookie="wrong")
 
-    def test_the_names_that_epmd_knows(self, registered: Beam, epmd_port: int) -> None:
+    def test_epmd_lists_registered_nodes_with_their_ports(self, registered: Beam, epmd_port: int) -> None:
         found = dict(asyncio.run(client_epmd.names("localhost", epmd_port, 20)))
         assert call(registered, "erlang", "node", port=found["registered"]) == registered.name
 
 
 class TestStayingUnseen:
-    def test_we_are_hidden(self, node: Beam) -> None:
+    def test_driver_connects_as_a_hidden_node(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> tuple[Any, ...]:
             kinds = ["visible", "hidden", "connected"]
             return tuple([await rpc(connection, "erlang", "nodes", [Atom(kind)], 20) for kind in kinds])
@@ -135,7 +135,7 @@ class TestStayingUnseen:
         asyncio.run(run())
         assert node.ups() == []
 
-    def test_opening_again_and_again_leaves_no_atom_behind(self, node: Beam) -> None:
+    def test_repeated_connections_leak_no_atoms_on_the_node(self, node: Beam) -> None:
         async def atoms() -> int:
             connection = await connect(node)
             try:
@@ -154,7 +154,7 @@ class TestStayingUnseen:
         counts = asyncio.run(run())
         assert counts[-1] == counts[0]
 
-    def test_a_name_of_our_own_and_who_has_it_already(self, node: Beam) -> None:
+    def test_configured_node_name_is_used_and_cannot_be_used_twice_at_once(self, node: Beam) -> None:
         async def run() -> None:
             first = await connect(node, own_name=OWN_NAME)
             assert first.own_name == OWN_NAME
@@ -172,7 +172,7 @@ class TestStayingUnseen:
 
 
 class TestCalling:
-    def test_every_term_comes_back_as_it_went(self, node: Beam) -> None:
+    def test_every_term_survives_a_round_trip_through_a_node(self, node: Beam) -> None:
         app = Atom("app@x")
         terms = [
             *(
@@ -197,7 +197,7 @@ class TestCalling:
         ]
         assert call(node, "lists", "reverse", list(reversed(terms))) == terms
 
-    def test_a_fun_and_a_port_of_the_node_go_back_to_it(self, node: Beam) -> None:
+    def test_funs_and_ports_from_a_node_can_be_sent_back(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> list[Any]:
             fun = await rpc(connection, "erl_eval", "new_bindings", [], 20)
             assert fun == {} or fun == []
@@ -214,7 +214,7 @@ class TestCalling:
 
         assert with_connection(node, work) == [[2, 3], "true"]
 
-    def test_calls_composed_on_the_node_in_one_write(self, node: Beam) -> None:
+    def test_batch_returns_a_result_or_an_error_for_each_call(self, node: Beam) -> None:
         apply = ExportFun(Atom("erlang"), Atom("apply"), 3)
         composed = RemoteCall(
             "lists",
@@ -229,18 +229,18 @@ class TestCalling:
         assert isinstance(answers[1], BadRpc)
         assert answers[2] == []
 
-    def test_fifty_calls_at_once_each_get_their_own_answer(self, node: Beam) -> None:
+    def test_concurrent_calls_each_get_their_own_result(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> list[Any]:
             return await asyncio.gather(*(rpc(connection, "erlang", "abs", [-number], 20) for number in range(50)))
 
         assert with_connection(node, work) == list(range(50))
 
-    def test_a_large_answer(self, node: Beam) -> None:
+    def test_large_result_is_received_whole(self, node: Beam) -> None:
         assert call(node, "binary", "copy", b"x", 5_000_000) == b"x" * 5_000_000
         assert call(node, "lists", "seq", 1, 500_000) == list(range(1, 500_001))
 
-    def test_an_answer_beyond_the_limits_ends_the_connection(self, node: Beam) -> None:
-        with pytest.raises(GarbledAnswer, match=f"{MAX_BYTES} is the limit"):
+    def test_result_above_the_limits_closes_the_connection(self, node: Beam) -> None:
+        with pytest.raises(GarbledAnswer, match=f"the limit is {MAX_BYTES}"):
             call(node, "binary", "copy", b"x", MAX_BYTES)
         with pytest.raises(GarbledAnswer, match="more terms"):
             call(node, "lists", "seq", 1, 1_000_001)
@@ -259,7 +259,7 @@ class TestCalling:
             (("erlang", "error", (Atom("oops"), b"secret")), "oops$"),
         ],
     )
-    def test_a_call_that_fails_says_how_and_shows_no_argument(
+    def test_failed_call_reports_the_error_class_and_hides_arguments(
         self, node: Beam, mfa: tuple[Any, ...], text: str
     ) -> None:
         with pytest.raises(BadRpc, match=text) as caught:
@@ -267,10 +267,10 @@ class TestCalling:
         assert node.name in str(caught.value)
         assert "secret" not in str(caught.value)
 
-    def test_what_is_thrown_is_returned(self, node: Beam) -> None:
+    def test_thrown_value_is_returned_as_the_result(self, node: Beam) -> None:
         assert call(node, "erlang", "throw", 1) == 1
 
-    def test_a_call_that_is_given_up_disturbs_no_later_one(self, node: Beam) -> None:
+    def test_late_reply_to_a_timed_out_call_does_not_affect_later_calls(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> tuple[Any, Any]:
             with pytest.raises(CallTimeout, match="timer:sleep/1 within 0.05 s"):
                 await rpc(connection, "timer", "sleep", [500], 0.05)
@@ -282,53 +282,56 @@ class TestCalling:
 
 
 class TestRefusals:
-    def test_a_wrong_cookie(self, node: Beam) -> None:
+    def test_wrong_cookie_is_reported_with_the_node_and_the_option(self, node: Beam) -> None:
         with pytest.raises(CookieRejected) as caught:
             call(node, "erlang", "node", cookie="a-wrong-cookie")
         where = f"{node.name} ({node.address}:{node.port})"
-        told = "check driver_config.cookie or cookie_file, and the cookie there"
-        assert caught.value.reason == f"cookie rejected by {where}: {told}"
+        assert f"cookie rejected by {where}" in caught.value.reason
+        assert "driver_config.cookie" in caught.value.reason
+        assert "a-wrong-cookie" not in caught.value.reason
         assert not caught.value.silent
 
-    def test_not_registered(self, registered: Beam, epmd_port: int) -> None:
-        with pytest.raises(NotRegistered, match=f"nobody@127.0.0.1: epmd on 127.0.0.1:{epmd_port} knows no such node"):
-            asyncio.run(NodeConnection.open("nobody@127.0.0.1", cookie=COOKIE, epmd_port=epmd_port, timeout=20))
+    def test_node_that_is_not_registered_with_epmd_is_reported(self, registered: Beam, epmd_port: int) -> None:
+        with pytest.raises(
+            NotRegistered, match=f"absent@127.0.0.1 is not registered with epmd on 127.0.0.1:{epmd_port}"
+        ):
+            asyncio.run(NodeConnection.open("absent@127.0.0.1", cookie=COOKIE, epmd_port=epmd_port, timeout=20))
 
-    def test_no_epmd(self) -> None:
+    def test_missing_epmd_is_reported(self) -> None:
         port = free_port("127.0.0.1")
-        with pytest.raises(EpmdUnreachable, match=f"no epmd for a@127.0.0.1 on 127.0.0.1:{port}: Connection refused"):
+        with pytest.raises(EpmdUnreachable, match=f"epmd for a@127.0.0.1 on 127.0.0.1:{port}: Connection refused"):
             asyncio.run(NodeConnection.open("a@127.0.0.1", cookie=COOKIE, epmd_port=port, timeout=20))
         with pytest.raises(EpmdUnreachable, match="Connection refused"):
             asyncio.run(client_epmd.names("localhost", port, 20))
 
-    def test_no_node_on_the_port(self) -> None:
+    def test_closed_distribution_port_is_reported(self) -> None:
         port = free_port("127.0.0.1")
-        with pytest.raises(NodeUnreachable, match=rf"a@127.0.0.1 \(127.0.0.1:{port}\) takes no connection"):
+        with pytest.raises(NodeUnreachable, match=rf"a@127.0.0.1 \(127.0.0.1:{port}\) did not accept the connection"):
             asyncio.run(NodeConnection.open("a@127.0.0.1", cookie=COOKIE, port=port, timeout=20))
 
     @pytest.mark.parametrize(("port", "kind"), [(None, EpmdUnreachable), (1, NodeUnreachable)])
     @pytest.mark.parametrize("host", ["x" * 64 + ".invalid", "a\0b", "1:2:3"])
-    def test_a_host_that_is_none(self, host: str, port: int | None, kind: type[Exception]) -> None:
+    def test_invalid_host_is_reported(self, host: str, port: int | None, kind: type[Exception]) -> None:
         with pytest.raises(kind, match="has no address"):
             asyncio.run(NodeConnection.open(f"a@{host}", cookie=COOKIE, port=port, timeout=20))
 
     @pytest.mark.parametrize("name", ["app", "@host", "app@", ""])
-    def test_a_name_that_is_none(self, name: str) -> None:
+    def test_invalid_node_name_is_reported(self, name: str) -> None:
         with pytest.raises(NodeUnreachable, match="is not a node name"):
             asyncio.run(NodeConnection.open(name, cookie=COOKIE, timeout=20))
 
-    def test_another_node_than_the_one_sought(self, node: Beam) -> None:
+    def test_node_with_an_unexpected_name_is_reported(self, node: Beam) -> None:
         with pytest.raises(WrongNode, match=f"answers as '{node.name}'"):
             asyncio.run(NodeConnection.open("other@host", node.address, port=node.port, cookie=COOKIE, timeout=20))
 
-    def test_a_node_that_allows_others_only(self) -> None:
+    def test_node_that_allows_only_other_names_refuses_the_handshake(self) -> None:
         with beams(1) as (node,):
             node.eval("net_kernel:allow(['friend@127.0.0.1'])")
             with pytest.raises(HandshakeRefused, match="not_allowed"):
                 call(node, "erlang", "node")
             assert call(node, "erlang", "node", own_name="friend@127.0.0.1") == node.name
 
-    def test_the_node_dies_during_a_call(self) -> None:
+    def test_call_fails_when_the_node_dies(self) -> None:
         with beams(1) as (node,):
 
             async def work(connection: NodeConnection) -> None:
@@ -343,20 +346,20 @@ class TestRefusals:
 
             with_connection(node, work)
 
-    def test_closing_ends_the_calls_under_way(self, node: Beam) -> None:
+    def test_closing_the_connection_fails_pending_calls(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> None:
             waiting = asyncio.ensure_future(rpc(connection, "timer", "sleep", [60_000], 60))
             await asyncio.sleep(0)
             connection.close()
             connection.close()
-            with pytest.raises(ConnectionLost, match="closed on this side"):
+            with pytest.raises(ConnectionLost, match="closed by the driver"):
                 await waiting
 
         with_connection(node, work)
 
 
 class TestTime:
-    def test_a_frozen_node_takes_the_connection_and_is_silent(self) -> None:
+    def test_frozen_node_accepts_the_connection_and_times_out_as_silent(self) -> None:
         with beams(1) as (node,):
 
             async def call_until_late(connection: NodeConnection) -> None:
@@ -368,12 +371,12 @@ class TestTime:
                 with pytest.raises(CallTimeout):  # its threads stop one after the other
                     await call_until_late(connection)
                 with pytest.raises(
-                    CallTimeout, match="said nothing and did not answer erlang:node/0 within 2 s"
+                    CallTimeout, match="sent no data and did not answer erlang:node/0 within 2 s"
                 ) as caught:
                     await rpc(connection, "erlang", "node", [], 2)
                 assert caught.value.silent
                 with pytest.raises(
-                    CallTimeout, match="said nothing and did not finish the handshake within 2 s"
+                    CallTimeout, match="sent no data and did not finish the handshake within 2 s"
                 ) as caught:
                     await connect(node, timeout=2)
                 assert caught.value.silent
@@ -382,7 +385,7 @@ class TestTime:
 
             with_connection(node, work)
 
-    def test_a_tick_is_answered_and_the_connection_stays(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_answering_ticks_keeps_the_connection_open(self, monkeypatch: pytest.MonkeyPatch) -> None:
         with beams(1, arguments=("-kernel", "net_ticktime", "2")) as (node,):
 
             async def run() -> None:
@@ -395,7 +398,7 @@ class TestTime:
 
             asyncio.run(run())
 
-    def test_a_resolver_that_hangs_costs_no_more_than_the_deadline(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_hanging_resolver_does_not_exceed_the_timeout(self, monkeypatch: pytest.MonkeyPatch) -> None:
         import socket
         import threading
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The distribution client against peers that do what no real node can be made to do."""
+"""Tests of the Erlang distribution client against fake peers that violate the protocol."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def open_at_fake(
     tls: Tls | None = None,
     their_tls: ssl.SSLContext | None = None,
 ) -> None:
-    """Open a connection to a peer that does what no real node can be made to do."""
+    """Start a fake node or epmd that runs ``serve``, and open a connection to it."""
 
     async def run() -> None:
         async def connected(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -70,7 +70,7 @@ def sends(*answers: bytes) -> Serve:
 
 
 def drips(beginning: bytes) -> Serve:
-    """One byte at a time, each soon enough, and never an end."""
+    """Return a server that sends one byte every 20 ms, forever."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         for byte in itertools.chain(beginning, itertools.repeat(120)):
@@ -87,17 +87,17 @@ async def swallows(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -
 
 
 @pytest.mark.parametrize("answer", [b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\xff" * 70_000, b"\x00\x00", b"\x00\x01s"])
-def test_garbage_in_place_of_a_node(answer: bytes) -> None:
+def test_invalid_handshake_data_is_reported(answer: bytes) -> None:
     with pytest.raises(GarbledAnswer, match="app@127.0.0.1"):
         open_at_fake(sends(answer))
 
 
-def test_closing_at_once() -> None:
+def test_peer_that_closes_during_the_handshake_is_reported() -> None:
     with pytest.raises(ConnectionLost, match="during the handshake"):
         open_at_fake(sends())
 
 
-def test_a_dripping_peer_cannot_stretch_the_deadline() -> None:
+def test_slow_peer_cannot_extend_the_handshake_timeout() -> None:
     with pytest.raises(CallTimeout, match="did not finish the handshake within 2 s") as caught:
         open_at_fake(drips(b"\x0f\xff"), timeout=2)
     assert not caught.value.silent
@@ -106,7 +106,7 @@ def test_a_dripping_peer_cannot_stretch_the_deadline() -> None:
     assert caught.value.silent
 
 
-def test_an_opening_that_is_cancelled_leaves_no_connection() -> None:
+def test_cancelled_connect_closes_its_socket() -> None:
     async def run() -> None:
         taken, left = asyncio.Event(), asyncio.Event()
 
@@ -140,13 +140,13 @@ def test_an_opening_that_is_cancelled_leaves_no_connection() -> None:
         b"",
     ],
 )
-def test_garbage_in_place_of_epmd(answer: bytes) -> None:
+def test_invalid_epmd_response_is_reported(answer: bytes) -> None:
     with pytest.raises(GarbledAnswer, match="is not epmd"):
         open_at_fake(sends(answer), as_epmd=True)
 
 
-def test_an_epmd_that_never_answers() -> None:
-    with pytest.raises(EpmdUnreachable, match="took the connection and did not answer") as caught:
+def test_unresponsive_epmd_times_out() -> None:
+    with pytest.raises(EpmdUnreachable, match="did not respond in time") as caught:
         open_at_fake(swallows, as_epmd=True, timeout=1)
     assert caught.value.silent
     with pytest.raises(EpmdUnreachable) as caught:
@@ -158,7 +158,7 @@ def test_an_epmd_that_never_answers() -> None:
     "answer",
     [b"", b"\x00\x00", b"\x00\x00\x11\x11name a at port 1", b"\x00\x00\x11\x11hello\n", b"\xff" * 2_000_000],
 )
-def test_names_that_are_cut_off_are_an_error(answer: bytes) -> None:
+def test_truncated_epmd_name_list_is_an_error(answer: bytes) -> None:
     async def run() -> None:
         async def connected(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             with contextlib.suppress(ConnectionError):
@@ -191,26 +191,26 @@ class TestTls:
     @pytest.mark.parametrize(
         ("answer", "text"),
         [
-            (b"HTTP/1.1 400 Bad Request\r\n\r\n", "does not speak TLS"),
-            (b"\x00\x03sok", "does not speak TLS"),
-            (b"\xff" * 70_000, "does not speak TLS"),
+            (b"HTTP/1.1 400 Bad Request\r\n\r\n", "does not use TLS"),
+            (b"\x00\x03sok", "does not use TLS"),
+            (b"\xff" * 70_000, "does not use TLS"),
             (ALERT + b"\x46", r"refuses TLS with the driver \(protocol version\)"),
-            (ALERT + b"\x28", r"refuses TLS with the driver \(handshake failure\): if it demands a certificate, set"),
+            (ALERT + b"\x28", r"refuses TLS with the driver \(handshake failure\): .*client_cert"),
             (ALERT + b"\x30", r"refuses the driver, which has no certificate \(unknown ca\)"),
             (b"\x16\x03\x03\x00\x04\x0e\x00\x00\x00", "TLS failed"),
         ],
     )
-    def test_garbage_in_place_of_tls(self, tls: Tls, answer: bytes, text: str) -> None:
+    def test_invalid_tls_data_or_alert_is_reported(self, tls: Tls, answer: bytes, text: str) -> None:
         with pytest.raises(TlsFailed, match=text) as caught:
             open_at_fake(sends(answer), tls=tls)
         assert "app@127.0.0.1" in caught.value.reason
         assert not caught.value.silent
 
-    def test_closing_at_once(self, tls: Tls) -> None:
-        with pytest.raises(ConnectionLost, match="during the TLS handshake: does it speak TLS"):
+    def test_peer_that_closes_during_the_tls_handshake_is_reported(self, tls: Tls) -> None:
+        with pytest.raises(ConnectionLost, match="during the TLS handshake"):
             open_at_fake(sends(), tls=tls)
 
-    def test_a_dripping_handshake_cannot_stretch_the_deadline(self, tls: Tls) -> None:
+    def test_slow_peer_cannot_extend_the_tls_handshake_timeout(self, tls: Tls) -> None:
         with pytest.raises(CallTimeout, match="did not finish the TLS handshake within 2 s") as caught:
             open_at_fake(drips(b"\x16\x03\x03\x40\x00"), timeout=2, tls=tls)
         assert not caught.value.silent
@@ -219,20 +219,22 @@ class TestTls:
         assert caught.value.silent
 
     @pytest.mark.parametrize("answer", [b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\x00\x00\x00\x00", b"\xff" * 70_000])
-    def test_garbage_inside(self, tls: Tls, theirs: ssl.SSLContext, answer: bytes) -> None:
+    def test_invalid_handshake_data_inside_tls_is_reported(
+        self, tls: Tls, theirs: ssl.SSLContext, answer: bytes
+    ) -> None:
         with pytest.raises(GarbledAnswer, match="app@127.0.0.1"):
             open_at_fake(sends(answer), tls=tls, their_tls=theirs)
 
-    def test_closing_inside(self, tls: Tls, theirs: ssl.SSLContext) -> None:
+    def test_peer_that_closes_after_the_tls_handshake_is_reported(self, tls: Tls, theirs: ssl.SSLContext) -> None:
         with pytest.raises(ConnectionLost, match="closed the connection during the handshake"):
             open_at_fake(sends(), tls=tls, their_tls=theirs)
 
-    def test_dripping_inside(self, tls: Tls, theirs: ssl.SSLContext) -> None:
+    def test_slow_peer_inside_tls_cannot_extend_the_timeout(self, tls: Tls, theirs: ssl.SSLContext) -> None:
         with pytest.raises(CallTimeout, match="did not finish the handshake within 2 s") as caught:
             open_at_fake(drips(b"\x00\x00\x0f\xff"), timeout=2, tls=tls, their_tls=theirs)
         assert not caught.value.silent
 
-    def test_a_host_that_tls_cannot_ask_for(self, tls: Tls) -> None:
+    def test_invalid_tls_server_name_is_reported(self, tls: Tls) -> None:
         opening = NodeConnection.open(f"app@{'x' * 64}.net", "127.0.0.1", cookie=COOKIE, port=1, timeout=20, tls=tls)
-        with pytest.raises(TlsFailed, match="is not a host name that TLS can ask for"):
+        with pytest.raises(TlsFailed, match="not a valid TLS server name"):
             asyncio.run(opening)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The exec driver on a cluster of files: who is connected, who is pruned, and who is not."""
+"""Tests of the exec driver's connects and prunes, on a cluster that is simulated with files."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def files(tmp_path: Path) -> Files:
     return Files(tmp_path, 4)
 
 
-def test_pairs_are_linked_and_a_stray_goes_from_every_list(files: Files) -> None:
+def test_nodes_are_linked_in_pairs_and_an_undesired_node_is_removed_from_every_list(files: Files) -> None:
     assert len(files.heal(check=True)["connected"]) == 6
     assert not any(files.peers(name) for name in files.names), "check mode changes nothing"
     result = files.heal()
@@ -46,7 +46,7 @@ def test_pairs_are_linked_and_a_stray_goes_from_every_list(files: Files) -> None
     assert files.heal(staying)["changed"] is False
 
 
-def test_where_one_call_is_enough_no_other_is_made(files: Files) -> None:
+def test_removal_that_spreads_by_itself_runs_the_command_once(files: Files) -> None:
     """A second call would fail here, as ``rm`` does for a file that is gone."""
     files.heal()
     *staying, stray = files.names
@@ -59,8 +59,8 @@ def test_where_one_call_is_enough_no_other_is_made(files: Files) -> None:
     assert calls.read_text().split() == [staying[0]]
 
 
-def test_who_stays_neither_in_nor_out_is_told_and_never_pruned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """E5: as an agent of Serf that was pruned and has started from its snapshot."""
+def test_unsettled_member_is_reported_and_never_pruned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A Serf agent stays in state ``leaving`` if it restarts from its snapshot after it was pruned."""
     monkeypatch.setattr(polling, "UNCHANGED", 0.5)
     members = [{"name": name, "status": status} for name, status in (("web1", "alive"), ("web2", "leaving"))]
     (tmp_path / "web1").write_text(json.dumps(members))
@@ -87,7 +87,7 @@ def test_who_stays_neither_in_nor_out_is_told_and_never_pruned(tmp_path: Path, m
 
 
 def dead_then(directory: Path, change: Callable[[Path], object], strays: tuple[str, ...] = ()) -> str | None:
-    """What comes of the prune of web3, which all others called dead until this changed. Nobody may have been told."""
+    """Observe web3 as dead, apply ``change``, and return the error of pruning web3. No disconnect command may run."""
     wanted = topology_of(
         {
             "strategy": "static",
@@ -96,7 +96,7 @@ def dead_then(directory: Path, change: Callable[[Path], object], strays: tuple[s
             "driver_config": {"format": "json", "path": "[?up].name", "down_path": "[?!up].name", "transitive": True},
             "list_nodes": ["cat", f"{directory}/{{observer}}"],
             "connect": ["false"],
-            "disconnect": ["touch", f"{directory}/told"],
+            "disconnect": ["touch", f"{directory}/disconnected"],
         }
     )
     members = [{"name": name, "up": name != "web3"} for name in ("web1", "web2", "web3", *strays)]
@@ -110,38 +110,38 @@ def dead_then(directory: Path, change: Callable[[Path], object], strays: tuple[s
         return await problem_of(driver, gone, nodes)
 
     outcome = asyncio.run(prune())
-    assert not (directory / "told").exists()
+    assert not (directory / "disconnected").exists()
     return outcome
 
 
-def test_who_is_alive_again_when_it_is_to_be_pruned_is_left_alone(tmp_path: Path) -> None:
-    """E5: the plan saw it dead, and some commands make the others forget one that runs."""
+def test_node_that_is_alive_again_after_planning_is_not_pruned(tmp_path: Path) -> None:
+    """Some disconnect commands would make the members forget a running node."""
     up = json.dumps([{"name": name, "up": True} for name in ("web1", "web2", "web3")])
-    assert dead_then(tmp_path, lambda at: (at / "web2").write_text(up)) == "nothing was done: it is alive by now"
+    assert dead_then(tmp_path, lambda at: (at / "web2").write_text(up)) == "nothing was done: the node is alive again"
 
 
 @pytest.mark.parametrize("silent", ["web1", "web2", "web4"])
-def test_nobody_is_pruned_whom_a_witness_may_call_alive_by_now(tmp_path: Path, silent: str) -> None:
-    """E5: be the witness its observer, another desired node or another stray."""
+def test_prune_is_refused_if_an_observed_member_stops_responding(tmp_path: Path, silent: str) -> None:
+    """The member can be the prune's observer, another desired node, or another undesired node."""
     told = dead_then(tmp_path, lambda at: (at / silent).unlink(), strays=("web4",))
-    assert told == f"nothing was done: {silent} no longer returns its list"
+    assert told == f"nothing was done: {silent} stopped responding"
 
 
-def test_a_prune_that_does_not_work_is_not_called_done(files: Files) -> None:
+def test_failed_prune_is_not_reported_as_done(files: Files) -> None:
     files.heal()
     *staying, stray = files.names
     one_fails = shell('[ "$1" != 10.0.0.2 ] || { echo no >&2; exit 9; }', "{observer}")
     result = files.heal(staying, disconnect=one_fails, policy={"prune_live": True})
     assert (result["changed"], result["pruned"]) == (False, [])
     warnings = " ".join(result["warnings"])
-    assert f"{stray} was not pruned: 10.0.0.1 still lists it, or lists it again" in warnings
-    assert f"{stray} was not pruned: disconnect (sh) ended with exit code 9: no" in warnings
+    assert f"{stray} was not pruned: 10.0.0.1 still lists it" in warnings
+    assert f"{stray} was not pruned: disconnect (sh) failed with exit code 9: no" in warnings
     assert files.is_whole
 
 
 @pytest.mark.parametrize("they_stay", [True, False])
-def test_strays_that_go_together_are_no_witnesses_of_each_other(tmp_path: Path, they_stay: bool) -> None:
-    """Out of everyone else's list they go on listing each other, or answer no more."""
+def test_nodes_pruned_together_do_not_verify_each_other(tmp_path: Path, they_stay: bool) -> None:
+    """After their removal, the pruned nodes either keep listing each other or stop responding."""
     files = Files(tmp_path, 6)
     files.heal()
     staying, strays = files.names[:4], files.names[4:]
@@ -156,8 +156,8 @@ def test_strays_that_go_together_are_no_witnesses_of_each_other(tmp_path: Path, 
     assert files.heal(staying, **options)["changed"] is False
 
 
-def test_one_listing_that_fails_in_between_is_asked_for_again(files: Files) -> None:
-    """It is the first that is read once all are linked, of a node that connects nobody."""
+def test_single_failed_list_nodes_call_is_retried(files: Files) -> None:
+    """The failure hits the first read after all nodes are linked, on a node that runs no connect command."""
     one, two, new = files.names[:3]
     files.heal([one, two])
     once = files.directory / "once"
@@ -170,17 +170,15 @@ def test_one_listing_that_fails_in_between_is_asked_for_again(files: Files) -> N
     assert (result["converged"], result["unreachable_nodes"], result["warnings"]) == (True, {}, [])
 
 
-def test_a_connect_that_links_nobody_is_not_called_done(files: Files) -> None:
+def test_connect_without_effect_is_not_reported_as_done(files: Files) -> None:
     result = files.heal(files.names[:2], connect=["true"])
     assert (result["changed"], result["converged"], result["connected"]) == (False, False, [])
-    said = (
-        r"the command succeeded, and 10.0.0.\d is not listed by 10.0.0.\d: does the cluster use another name for it\?"
-    )
+    said = r"10.0.0.\d is not listed by 10.0.0.\d: .*another name"
     assert re.search(said, result["warnings"][0])
     assert [event["event"] for event in result["events"]] == ["connect_failed"]
 
 
-def test_a_connect_may_take_a_moment_to_show(files: Files) -> None:
+def test_connect_that_takes_effect_late_is_verified(files: Files) -> None:
     script = f'cd {files.directory}; (sleep 1; touch "$1/$2" "$2/$1") >/dev/null 2>&1 &'
     result = files.heal(connect=shell(script, "{observer}", "{node}"))
     assert (result["changed"], result["converged"], len(result["connected"])) == (True, True, 6)
@@ -203,23 +201,23 @@ def test_a_live_member_is_not_pruned_under_its_other_name(files: Files) -> None:
             [],
             [{"node": real, "action": "prune", "operation": None, "reason": "other_name"}],
         )
-        assert "it does not list itself, and others do" in result["unreachable_nodes"]["alias"]
+        assert "does not list itself" in result["unreachable_nodes"]["alias"]
     assert all(files.peers(name) >= set(files.names) for name in files.names)
 
 
-def test_nobody_is_pruned_who_may_be_a_desired_member_by_its_other_name(files: Files) -> None:
+def test_possible_alias_of_a_desired_member_is_not_pruned(files: Files) -> None:
     list_themselves(files)
     *known, one, two = files.names
     (files.directory / "alias").symlink_to(two)
     options: dict[str, Any] = {"driver_config": {"reversible": True}, "policy": {"scope": ["*"], "max_prune": "100%"}}
     result = files.heal([*known, "alias"], **options)
     assert result["pruned"] == []
-    assert f"{one} was not pruned: a desired node answers by another name" in " ".join(result["warnings"])
-    assert f"does the cluster use another name for it ({one} or {two})?" in result["unreachable_nodes"]["alias"]
+    assert f"{one} was not pruned: it may be a desired node" in " ".join(result["warnings"])
+    assert f"another name for it ({one} or {two})" in result["unreachable_nodes"]["alias"]
     assert all(files.peers(name) >= set(files.names) for name in files.names)
 
 
-def test_two_that_know_only_a_stray_are_connected(files: Files) -> None:
+def test_two_nodes_that_share_only_an_undesired_peer_are_connected(files: Files) -> None:
     one, two, stray = files.names[:3]
     for name in (one, two):
         (files.directory / name / stray).touch()
@@ -230,10 +228,10 @@ def test_two_that_know_only_a_stray_are_connected(files: Files) -> None:
     assert result["refused"] == [{"node": stray, "action": "prune", "operation": None, "reason": "prune_live"}]
 
 
-def test_a_node_that_cannot_be_connected(files: Files) -> None:
+def test_failed_connect_is_reported_and_the_other_nodes_are_linked(files: Files) -> None:
     *good, bad = files.names
     script = f'[ "$2" != {bad} ] && [ "$1" != {bad} ] && cd {files.directory} && touch "$1/$2" "$2/$1"'
     result = files.heal(connect=shell(script, "{observer}", "{node}"))
     assert all(files.peers(name) == set(good) - {name} for name in good)
     assert (result["converged"], {event["node"] for event in result["events"]} >= {bad}) == (False, True)
-    assert "could not connect 10.0.0.4: connect (sh) ended with exit code 1" in " ".join(result["warnings"])
+    assert "could not connect 10.0.0.4: connect (sh) failed with exit code 1" in " ".join(result["warnings"])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The exec driver's commands, and all that can go wrong with them."""
+"""Tests of how the exec driver runs commands and reports their failures."""
 
 from __future__ import annotations
 
@@ -35,21 +35,21 @@ def files(tmp_path: Path) -> Files:
     [
         (
             "echo 'no route' >&2; echo more >&2; exit 3",
-            "list_nodes (sh) ended with exit code 3: no route more",
+            "list_nodes (sh) failed with exit code 3: no route more",
         ),
-        ("echo 10.0.0.2; echo on its output; exit 1", "ended with exit code 1: 10.0.0.2 on its output"),
-        ("exit 1", "list_nodes (sh) ended with exit code 1"),
-        ("echo 10.0.0.2; kill -9 $$", "list_nodes (sh) was stopped by SIGKILL: 10.0.0.2"),
+        ("echo 10.0.0.2; echo on its output; exit 1", "failed with exit code 1: 10.0.0.2 on its output"),
+        ("exit 1", "list_nodes (sh) failed with exit code 1"),
+        ("echo 10.0.0.2; kill -9 $$", "list_nodes (sh) was killed by SIGKILL: 10.0.0.2"),
         ("printf 'a\\033[1mb\\377' >&2; exit 1", "exit code 1: a?[1mb�"),
         ("printf '\\377'", "list_nodes printed something that is not UTF-8"),
-        ("echo -rf", "list_nodes gave '-rf', which is not the name of a node"),
+        ("echo -rf", "list_nodes printed '-rf', which is not a valid node name"),
         ("yes 10.0.0.2", "list_nodes (sh) printed more than 4 MB"),
-        ("yes oops >&2", "list_nodes (sh) did not end within 1 s"),
-        ("cat; sleep 60", "list_nodes (sh) did not end within 1 s"),
-        ("sleep 60 & echo 10.0.0.2", "ended, but something that it started did not close its output within 3 s"),
+        ("yes oops >&2", "list_nodes (sh) did not finish within 1 s"),
+        ("cat; sleep 60", "list_nodes (sh) did not finish within 1 s"),
+        ("sleep 60 & echo 10.0.0.2", "a child process did not close its output within 3 s"),
     ],
 )
-def test_only_a_list_is_a_view(files: Files, script: str, said: str) -> None:
+def test_failed_list_nodes_command_makes_the_member_unreachable(files: Files, script: str, said: str) -> None:
     waits = re.search(r"within (\d+) s", said)
     found = reason(files, script, driver_config={"timeout": int(waits[1]) if waits else 60})
     assert said in found
@@ -60,13 +60,13 @@ def test_only_a_list_is_a_view(files: Files, script: str, said: str) -> None:
 @pytest.mark.parametrize(
     ("script", "said"),
     [
-        ("echo 10.0.0.2", "list_nodes printed no JSON: Extra data in line 1"),
-        ("true", "list_nodes printed no JSON"),
+        ("echo 10.0.0.2", "list_nodes printed invalid JSON: Extra data in line 1"),
+        ("true", "list_nodes printed invalid JSON"),
         ("echo '{}'", "driver_config.path finds nothing in the output of list_nodes"),
-        ("""echo '{"n": "10.0.0.2"}'""", "driver_config.path gives no list of strings"),
+        ("""echo '{"n": "10.0.0.2"}'""", "driver_config.path does not match a list of strings"),
     ],
 )
-def test_only_what_the_path_finds_is_a_view(files: Files, script: str, said: str) -> None:
+def test_json_output_without_a_name_list_makes_the_member_unreachable(files: Files, script: str, said: str) -> None:
     one = files.names[0]
     test = f"""if [ "$1" = {one} ]; then {script}; else echo '{{"n": []}}'; fi"""
     options: dict[str, Any] = {
@@ -82,14 +82,14 @@ def _has_ended(pid: int) -> bool:
     return not is_alive(pid)
 
 
-def test_what_a_hanging_command_has_started_is_killed_too(files: Files) -> None:
+def test_children_of_a_timed_out_command_are_killed(files: Files) -> None:
     pids = files.directory / "pids"
-    assert "did not end" in reason(files, f"sleep 61 & echo $! >>{pids}; sleep 62", driver_config={"timeout": 1})
+    assert "did not finish" in reason(files, f"sleep 61 & echo $! >>{pids}; sleep 62", driver_config={"timeout": 1})
     for pid in pids.read_text().split():
         wait_until(partial(_has_ended, int(pid)), SOON, "the command's child to end")
 
 
-def test_a_command_that_dies_at_once_is_killed_without_a_warning_of_asyncio(
+def test_killing_a_command_logs_no_asyncio_warning(
     files: Files, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     kill_group = os.killpg
@@ -99,16 +99,16 @@ def test_a_command_that_dies_at_once_is_killed_without_a_warning_of_asyncio(
         wait_until(partial(_has_ended, pid), SOON, "the command to end")
 
     monkeypatch.setattr(os, "killpg", kill_at_once)
-    assert "did not end" in reason(files, "exec sleep 60", driver_config={"timeout": 1})
+    assert "did not finish" in reason(files, "exec sleep 60", driver_config={"timeout": 1})
     assert caplog.messages == []
 
 
-def test_no_answer_from_anybody_is_an_error(files: Files) -> None:
+def test_run_fails_if_no_member_responds(files: Files) -> None:
     with pytest.raises(RoundError, match="none of the 4 desired nodes answered, so nothing was changed"):
         files.heal(list_nodes=["false"])
 
 
-def test_slow_observers_hold_up_nobody(files: Files) -> None:
+def test_slow_members_do_not_delay_the_others(files: Files) -> None:
     script = f'case "$1" in *.1|*.2) sleep 60;; *) ls {files.directory}/"$1";; esac'
     with within(6, work=1.5):
         result = files.heal(list_nodes=shell(script, "{observer}"), driver_config={"timeout": 6, "parallel": 3})
@@ -116,7 +116,7 @@ def test_slow_observers_hold_up_nobody(files: Files) -> None:
     assert files.peers("10.0.0.3") >= {"10.0.0.4"}
 
 
-def test_no_more_commands_than_allowed_run_at_once(files: Files) -> None:
+def test_parallel_limits_the_number_of_concurrent_commands(files: Files) -> None:
     log = files.directory / "log"
     script = f'echo + >>{log}; sleep 0.1; echo - >>{log}; ls {files.directory}/"$1"'
     inspect(topology_of(files.topology(list_nodes=shell(script, "{observer}"), driver_config={"parallel": 2})))
@@ -126,14 +126,14 @@ def test_no_more_commands_than_allowed_run_at_once(files: Files) -> None:
     assert (max(running), len(running)) == (2, 9)
 
 
-def test_words_reach_the_program_as_they_are(files: Files) -> None:
+def test_arguments_reach_the_program_unchanged(files: Files) -> None:
     log = files.directory / "log"
     words = ["{observer_address}:{{x}}", "", "a b", "$(id) `id` ; * \" ' \\"]
     files.heal(files.names[:1], list_nodes=shell(f'printf "%s|" "$@" >{log}', *words))
     assert log.read_text() == "10.0.0.1:{x}||a b|$(id) `id` ; * \" ' \\|"
 
 
-def test_a_stray_is_asked_where_its_name_says_how(files: Files) -> None:
+def test_undesired_member_is_queried_only_if_its_name_contains_an_address(files: Files) -> None:
     files.heal()
     *staying, stray = files.names
     by_address = ["ls", f"{files.directory}/{{observer_address}}"]
@@ -142,7 +142,7 @@ def test_a_stray_is_asked_where_its_name_says_how(files: Files) -> None:
         (files.directory / name / "other").touch()
     seen = inspect(topology_of(files.topology(staying, list_nodes=by_address, policy={"scope": ["*"]}))).values
     assert seen["unreachable_nodes"] == {
-        "other": "list_nodes needs {observer_address}, and discovery gives other no address"
+        "other": "list_nodes needs {observer_address}, but discovery has no address for other"
     }
 
 
@@ -150,7 +150,7 @@ def test_a_stray_is_asked_where_its_name_says_how(files: Files) -> None:
     ("options", "said"),
     [
         ({"list_nodes": ["ls", "{nod}"]}, "list_nodes[1]: '{nod}' is not a placeholder here"),
-        ({"disconnect": ["rm", "{"]}, "disconnect[1]: there is a single brace"),
+        ({"disconnect": ["rm", "{"]}, "disconnect[1]: unmatched brace"),
         ({"connect": None}, "connect: is required by driver 'exec'"),
         ({"disconnect": ["no-such-program"]}, "disconnect[0]: no program 'no-such-program'"),
         ({"driver_config": {"format": "json"}}, "driver_config.path: is required"),
@@ -158,7 +158,7 @@ def test_a_stray_is_asked_where_its_name_says_how(files: Files) -> None:
         ({"driver_config": {"cookie": "x"}}, "driver_config.cookie: is not an option of 'exec'"),
     ],
 )
-def test_what_cannot_work_is_told_before_anything_runs(files: Files, options: dict[str, Any], said: str) -> None:
+def test_invalid_options_are_rejected_before_any_command_runs(files: Files, options: dict[str, Any], said: str) -> None:
     ran = files.directory / "ran"
     with pytest.raises(OptionError) as caught:
         files.heal(**{"list_nodes": ["touch", str(ran)], **options})
@@ -166,14 +166,14 @@ def test_what_cannot_work_is_told_before_anything_runs(files: Files, options: di
     assert not ran.exists()
 
 
-def test_the_environment_carries_the_secrets(ansible: Ansible, files: Files) -> None:
+def test_commands_receive_secrets_through_the_environment(ansible: Ansible, files: Files) -> None:
     script = f'test "$TOKEN" = a-token-of-the-tests && ls {files.directory}/"$1"'
     task = {MEMBERSHIP: files.topology(list_nodes=shell(script, "{observer}"))}
     plays = [{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]
     without = ansible.playbook(plays)
     assert without.code != 0
-    assert "list_nodes (sh) ended with exit code 1" in without.text
-    assert "a-token" not in without.output, "the words of a command are not shown"
+    assert "list_nodes (sh) failed with exit code 1" in without.text
+    assert "a-token" not in without.output, "the arguments of a command are not shown"
     plays[0]["environment"] = {"TOKEN": "a-token-of-the-tests"}
     ansible.playbook(plays).ok()
     assert files.is_whole

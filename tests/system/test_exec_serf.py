@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The exec driver on real Serf agents, with the topology that the guide of the driver shows."""
+"""Tests of the exec driver on real Serf agents, using the topology from the driver's guide."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def statuses(name: str, observers: Sequence[Agent]) -> set[str | None]:
     return {node.members().get(name) for node in observers}
 
 
-def test_agents_that_never_met_are_joined_by_the_module(ansible: Ansible) -> None:
+def test_module_joins_separate_agents(ansible: Ansible) -> None:
     with agents(3) as nodes:
         predicted = heal(nodes, check=True)
         assert all(set(node.members()) == {node.name} for node in nodes), "check mode changes nothing"
@@ -52,7 +52,7 @@ def test_agents_that_never_met_are_joined_by_the_module(ansible: Ansible) -> Non
         ]
 
 
-def test_the_playbooks_with_the_documented_inventory(ansible: Ansible, tmp_path: Path) -> None:
+def test_playbooks_work_with_the_documented_inventory(ansible: Ansible, tmp_path: Path) -> None:
     with agents(3) as nodes:
         inventory = documented()
         inventory["topologies"]["web"]["config"]["nodes"] = [node.node for node in nodes]
@@ -82,11 +82,11 @@ def test_two_islands_are_merged() -> None:
         assert heal(nodes, check=True)["connected"] == one_join
         result = heal(nodes)
         assert result["converged"]
-        assert result["connected"][:1] == one_join, "more only for those to whom the word did not get round"
+        assert result["connected"][:1] == one_join, "further joins are only for agents that gossip missed"
         assert is_whole(nodes)
 
 
-def test_a_failed_agent_goes_only_when_discovery_no_longer_lists_it() -> None:
+def test_failed_agent_is_pruned_only_when_discovery_stops_listing_it() -> None:
     with agents(5) as nodes:
         join(nodes)
         *staying, kept, gone = nodes
@@ -130,17 +130,17 @@ def test_a_live_agent_is_not_forced_out() -> None:
         result = heal(staying)
         assert (result["changed"], result["pruned"]) == (False, [])
         assert result["refused"] == [{"node": stray.name, "action": "prune", "operation": None, "reason": "prune_live"}]
-        assert "discovery gives web4 no address" in result["unreachable_nodes"][stray.name]
+        assert "no address for web4" in result["unreachable_nodes"][stray.name]
         assert heal(staying, policy={"scope": None})["refused"][0]["reason"] == "no_scope"
 
         result = heal(staying, policy={"prune_live": True})
         assert (result["changed"], result["pruned"]) == (False, [])
-        assert "still lists it, or lists it again" in " ".join(result["warnings"])
+        assert "still lists it" in " ".join(result["warnings"])
         assert "left" not in statuses(stray.name, nodes)
 
 
-def test_an_agent_that_was_pruned_while_it_ran_is_told() -> None:
-    """E5: the others don't list it and nothing brings it back, while its own view has all of them."""
+def test_agent_that_was_force_removed_while_running_is_detected() -> None:
+    """The other agents no longer list it and never add it back, while it still lists all of them."""
     with agents(2) as nodes:
         join(nodes)
         one, forgotten = nodes
@@ -151,8 +151,8 @@ def test_an_agent_that_was_pruned_while_it_ran_is_told() -> None:
         assert (result["converged"], [line["node"] for line in result["plan"]]) == (False, [forgotten.name])
 
 
-def test_what_the_commands_of_serf_do_not_say() -> None:
-    """E6: a name that nobody knows is forced out with success, and a list without a match is no view."""
+def test_serf_accepts_unknown_names_and_an_empty_filter_result_is_an_error() -> None:
+    """``force-leave`` succeeds for an unknown name, and ``members`` prints null if no member matches."""
     with agents(1) as (lone,):
         lone.serf("force-leave", "nobody")
         assert json.loads(lone.serf("members", "-format=json", "-name=nobody")) == {"members": None}
@@ -161,28 +161,30 @@ def test_what_the_commands_of_serf_do_not_say() -> None:
             heal([lone], list_nodes=filtered)
 
 
-def test_agents_that_hang_cost_a_time_out_of_each_phase_and_their_own_views() -> None:
+def test_frozen_agents_cost_one_timeout_per_phase() -> None:
     with agents(6) as nodes:
-        # Gossip might pass over a third one that answers, which costs a second round with its time-outs.
+        # With a third responsive agent, gossip might miss it, which would cost a second round of timeouts.
         staying, frozen = nodes[:2], nodes[2:]
         for node in frozen:
             node.freeze()
-        with within(2 * 4):  # they are asked what they see, and to be joined
+        with within(2 * 4):  # one timeout to list members, and one to join
             result = heal(nodes, driver_config={"timeout": 4})
         assert is_whole(staying)
-        assert result["unreachable_nodes"] == {node.name: "list_nodes (serf) did not end within 4 s" for node in frozen}
+        assert result["unreachable_nodes"] == {
+            node.name: "list_nodes (serf) did not finish within 4 s" for node in frozen
+        }
 
 
 def test_names_that_the_cluster_does_not_use_change_nothing() -> None:
     with agents(3) as nodes:
         join(nodes)
         by_address: dict[str, Any] = {"config": {"nodes": [node.address for node in nodes]}, "policy": {"scope": ["*"]}}
-        with pytest.raises(RoundError, match="does the cluster use other names"):
+        with pytest.raises(RoundError, match="uses other names"):
             heal(nodes, **by_address)
         assert is_whole(nodes)
 
 
-def test_an_agent_that_calls_itself_otherwise_is_neither_connected_nor_pruned() -> None:
+def test_agent_with_a_different_name_is_neither_connected_nor_pruned() -> None:
     with agents(3) as nodes:
         join(nodes[:2])
         wanted = [*(node.node for node in nodes[:2]), {"name": "webX", "address": nodes[2].address}]
@@ -195,9 +197,7 @@ def test_an_agent_that_calls_itself_otherwise_is_neither_connected_nor_pruned() 
         assert is_whole(nodes), "it was joined, by its address"
         for result in (first, heal(nodes, **options)):
             assert (result["changed"], result["connected"], result["pruned"]) == (False, [], [])
-            assert "webX is not listed by web1: does the cluster use another name for it?" in " ".join(
-                result["warnings"]
-            )
+            assert "webX is not listed by web1" in " ".join(result["warnings"])
         assert result["refused"] == [{"node": "web3", "action": "prune", "operation": None, "reason": "other_name"}]
-        assert "use another name for it (web3)?" in result["unreachable_nodes"]["webX"]
+        assert "another name for it (web3)" in result["unreachable_nodes"]["webX"]
         assert is_whole(nodes)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``policy.fence`` on real nodes that something inside them connects again and again."""
+"""Tests of ``policy.fence`` on real Erlang nodes that keep reconnecting by themselves."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_a_node_that_connects_itself_stays_out_until_it_is_desired_again(mode: s
         assert heal(nodes, policy=FENCE)["changed"] is False
 
 
-def test_without_the_option_a_fenced_node_is_out_of_reach() -> None:
+def test_fenced_node_is_unreachable_without_the_fence_option() -> None:
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -65,14 +65,14 @@ def test_without_the_option_a_fenced_node_is_out_of_reach() -> None:
         assert lost(staying, but=[stray]) == {}
 
 
-def test_a_node_of_somebody_elses_with_another_cookie_is_not_taken_for_fenced() -> None:
+def test_foreign_node_with_another_cookie_is_not_treated_as_fenced() -> None:
     with beams(2) as nodes, beams(1, cookie="another-cookie", port=nodes[0].port) as strangers:
         result = heal([*nodes, *strangers], policy=FENCE)
         assert "cookie rejected" in result["unreachable_nodes"][strangers[0].name]
         assert is_whole(nodes)
 
 
-def test_two_fenced_nodes_are_let_in_at_once() -> None:
+def test_two_fenced_nodes_are_unfenced_in_one_run() -> None:
     with beams(5) as nodes:
         join(nodes)
         *staying, one, other = nodes
@@ -84,8 +84,8 @@ def test_two_fenced_nodes_are_let_in_at_once() -> None:
         assert lost(staying, but=[one, other]) == {}
 
 
-def test_a_change_that_does_not_take_for_everyone_is_taken_back(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The check finds a cookie that is not the new one."""
+def test_incomplete_cookie_change_is_rolled_back(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make the fence's final check fail, as if one peer had kept the old cookie."""
     gap = replaced(_erlang_fence._FENCE, match(EMPTY, _erlang_fence._STILL_OTHER), match(EMPTY, atom("one")))
     monkeypatch.setattr(_erlang_fence, "_FENCE", gap)
     with beams(3) as nodes:
@@ -107,13 +107,13 @@ def replaced(form: Any, old: Any, new: Any) -> Any:
     return [replaced(part, old, new) for part in form] if isinstance(form, list) else form
 
 
-def test_functions_of_ones_own_cannot_be_fenced() -> None:
+def test_fence_cannot_be_combined_with_a_custom_disconnect() -> None:
     with pytest.raises(OptionError, match=r"policy\.fence"):
         heal(["app@127.0.0.1"], 9100, policy=FENCE, disconnect=["net_kernel", "disconnect", []])
 
 
-def test_a_node_that_is_fenced_twice_is_let_in_all_the_same() -> None:
-    """As by two controllers at once, or by a run that was killed and made again."""
+def test_node_that_was_fenced_twice_can_be_unfenced() -> None:
+    """This happens with two concurrent controllers, or when a killed run is repeated."""
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -127,10 +127,10 @@ def test_a_node_that_is_fenced_twice_is_let_in_all_the_same() -> None:
         assert lost(staying, but=[stray]) == {}
 
 
-def test_a_node_that_is_refused_for_what_it_began_before_it_was_let_in_is_connected_again(
+def test_connect_is_retried_if_it_fails_right_after_unfencing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Its own attempt with the cookie of the fence, under way at that moment, answers for ours: one in sixty times."""
+    """A handshake that the node began with the fence's cookie can make our connect fail (about one run in sixty)."""
     refused: list[str] = []
     real = ErlangMembers.call
 
@@ -152,23 +152,23 @@ def test_a_node_that_is_refused_for_what_it_began_before_it_was_let_in_is_connec
         assert lost(staying, but=[stray]) == {}
 
 
-def test_a_cookie_of_its_own_for_one_peer_is_given_back() -> None:
+def test_unfencing_restores_a_per_peer_cookie() -> None:
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes
-        # Known to Erlang only once it was tried, as with every node.
+        # Erlang lists a node in nodes(known) only after a connection attempt.
         stray.eval("erlang:set_cookie('elsewhere@127.0.0.99', 'for-elsewhere')")
         assert stray.eval("net_kernel:connect_node('elsewhere@127.0.0.99')") == "false"
         assert heal(staying, policy=FENCE)["converged"]
         assert stray.eval("erlang:get_cookie('elsewhere@127.0.0.99') =:= erlang:get_cookie()") == "true"
         assert heal(nodes, policy=FENCE)["converged"]
         assert stray.eval("erlang:get_cookie('elsewhere@127.0.0.99')") == "'for-elsewhere'"
-        # The others are given none of their own, so that the cluster's cookie can be changed as on any node.
+        # Other peers get no per-peer cookie, so that the cluster's cookie can still be rotated.
         stray.eval("erlang:set_cookie(node(), 'rotated')")
         assert stray.eval(f"erlang:get_cookie('{staying[0].name}')") == "rotated"
 
 
-def test_before_otp_25_1_a_fenced_node_is_told_to_leave(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_before_otp_25_1_a_fenced_node_leaves_by_a_separate_call(monkeypatch: pytest.MonkeyPatch) -> None:
     missing = replaced(_erlang_fence._FENCE, atom("disconnect"), atom("not_there_yet"))
     monkeypatch.setattr(_erlang_fence, "_FENCE", missing)
     with beams(3) as nodes:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts with a network and an epmd of their own, nodes found by epmd and no fixed port, a network that is cut."""
+"""Tests of Erlang nodes on separate hosts (network namespaces), each with its own epmd, including a partition."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from tests.harness.erlang.clusters import forget, heal, lost
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.waiting import wait_until
 
-# Three seconds without a sign of life, instead of sixty, until a node takes another one for dead, and two to connect.
+# Declare a peer dead after 3 seconds instead of 60, and give up a connect after 2.
 SOON = ("-kernel", "net_ticktime", "3", "-kernel", "net_setuptime", "2")
 
 
-def test_a_network_that_is_cut_makes_two_islands_and_they_are_healed_once_it_is_mended() -> None:
+def test_network_partition_is_healed_once_the_network_is_restored() -> None:
     with network(3, 2) as net, hosts(net, *SOON) as nodes:
         here, there = nodes[:3], nodes[3:]
         result = net.converge(nodes)
@@ -35,7 +35,7 @@ def test_a_network_that_is_cut_makes_two_islands_and_they_are_healed_once_it_is_
 
         tried = net.converge(nodes)
         assert (tried["converged"], len(tried["islands"])) == (False, 2)
-        assert lost(nodes) == {}, "what cannot be connected is no reason to touch what is"
+        assert lost(nodes) == {}, "a failed connect must not affect existing links"
 
         net.mend()
         result = net.converge(nodes)
@@ -45,7 +45,7 @@ def test_a_network_that_is_cut_makes_two_islands_and_they_are_healed_once_it_is_
         assert net.converge(nodes)["changed"] is False
 
 
-def test_a_host_that_is_retired_leaves_and_the_others_keep_their_links() -> None:
+def test_retired_host_leaves_and_the_others_keep_their_links() -> None:
     with network(3, family=6) as net, hosts(net) as nodes:
         assert all(node.name.startswith("app@fd00:") for node in nodes)
         assert net.converge(nodes)["converged"]
@@ -59,7 +59,7 @@ def test_a_host_that_is_retired_leaves_and_the_others_keep_their_links() -> None
         assert not stray.peers()
 
 
-def test_short_names_and_an_epmd_on_another_port() -> None:
+def test_short_names_work_with_epmd_on_a_custom_port() -> None:
     with beam.epmd() as port, ExitStack() as stack:
         options: dict[str, Any] = {"driver_config": {"epmd_port": port}, "policy": {"scope": ["*@localhost"]}}
         nodes: list[Beam] = [

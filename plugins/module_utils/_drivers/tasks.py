@@ -19,8 +19,8 @@ from .._rules.base import Rules
 from .base import Driver, Problems, Report, report_problems
 
 CONNECT, DISCONNECT = "connect", "disconnect"
-LOOKS = 5
-"""How many times the views are read until they show an action."""
+MAX_POLLS = 5
+"""How many times the views are read while waiting for an action to take effect."""
 PAUSE = 1.0
 """Seconds between two reads."""
 OPTIONS = DriverOptions()
@@ -60,7 +60,7 @@ class TaskDriver(Driver):
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
         seen = self._last or self._read_views(desired, 0)
-        for _attempt in range(1, LOOKS):
+        for _attempt in range(1, MAX_POLLS):
             if done(seen):
                 break
             seen = self._read_views(desired, PAUSE)
@@ -78,28 +78,28 @@ class TaskDriver(Driver):
         """Run the disconnect tasks. The views decide whether a prune worked, whatever the tasks report."""
         problems = self._tasks.change(DISCONNECT, actions)
         gone = frozenset(action.node for action in actions)
-        seen = await self.settle(desired, lambda _name: True, lambda seen: not _listing(seen, gone, gone))
+        seen = await self.settle(desired, lambda _name: True, lambda seen: not _members_listing(seen, gone, gone))
         return {action: _prune_problem(action, problems[action], seen, gone) for action in actions}
 
     async def close(self) -> None:
-        """Nothing is open."""
+        """Do nothing: this driver holds no connections."""
 
     def _read_views(self, desired: Sequence[Node], pause: float) -> Observation:
         self._last = self._tasks.list_nodes(desired, pause)
         return self._last
 
 
-def _listing(seen: Observation, nodes: frozenset[str], gone: frozenset[str]) -> list[str]:
+def _members_listing(seen: Observation, nodes: frozenset[str], gone: frozenset[str]) -> list[str]:
     """Return the remaining members that list any of ``nodes``."""
     return sorted(name for name, view in seen.views.items() if name not in gone and view.peers & nodes)
 
 
 def _prune_problem(action: Action, problem: Optional[str], seen: Observation, gone: frozenset[str]) -> Optional[str]:
-    listing = _listing(seen, frozenset({action.node}), gone)
+    listing = _members_listing(seen, frozenset({action.node}), gone)
     if listing:
         return problem or f"{listing[0]} still lists it"
     if action.observer not in seen.views:
-        return problem or f"{action.observer} no longer returns its list, so the removal could not be verified"
+        return problem or f"{action.observer} stopped responding, so the removal could not be verified"
     return None
 
 
@@ -114,24 +114,25 @@ def observation_of(views: Any, unreachable: Any, down: Any, desired: Sequence[No
     if views is None:
         raise ValueError("converge_views is not set")
     found = {
-        observer: View(observer, frozenset(peers) - {observer}) for observer, peers in _names("converge_views", views)
+        observer: View(observer, frozenset(peers) - {observer})
+        for observer, peers in _validate_name_lists("converge_views", views)
     }
-    for observer, peers in _names("converge_down", down or {}):
+    for observer, peers in _validate_name_lists("converge_down", down or {}):
         if observer not in found:
-            raise ValueError(f"converge_down[{observer!r}] is of an observer that converge_views does not have")
+            raise ValueError(f"converge_down[{observer!r}] names an observer that is missing from converge_views")
         reported = frozenset(peers) - {observer}
         found[observer] = View(observer, found[observer].peers | reported, down=reported)
-    problems = {node.name: "the tasks that list did not read it" for node in desired}
+    problems = {node.name: "the list_nodes tasks reported nothing for this node" for node in desired}
     if not isinstance(unreachable or {}, Mapping):
         raise ValueError("converge_unreachable is not a dictionary from name to reason")
     problems.update((str(name), str(reason) or "no reason was given") for name, reason in (unreachable or {}).items())
     both = sorted(found.keys() & (unreachable or {}).keys())
     if both:
-        raise ValueError(f"{both[0]!r} is in converge_views and in converge_unreachable")
+        raise ValueError(f"{both[0]!r} is in both converge_views and converge_unreachable")
     return Observation(found, {name: Unreachable(why) for name, why in problems.items() if name not in found})
 
 
-def _names(variable: str, given: Any) -> List[Tuple[str, Sequence[str]]]:
+def _validate_name_lists(variable: str, given: Any) -> List[Tuple[str, Sequence[str]]]:
     if not isinstance(given, Mapping):
         raise ValueError(f"{variable} is not a dictionary from observer to names")
     for observer, peers in given.items():

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decode the external term format (the ERTS User's Guide, ``erl_ext_dist``) within limits."""
+"""Decodes Erlang's external term format (``erl_ext_dist`` in the ERTS User's Guide), with size and depth limits."""
 
 from __future__ import annotations
 
@@ -34,41 +34,41 @@ _SMALL_INTEGER = 97
 _MAX_REF_WORDS = 5
 _MAX_UNSALTED_KEYS = 64
 _ATOMS = {100: (2, "latin-1"), 115: (1, "latin-1"), 118: (2, "utf-8"), 119: (1, "utf-8")}
-"""The tags of atoms, each with the size of its length field and its encoding."""
+"""For each atom tag, the size of its length field and its text encoding."""
 
 
 def decode(data: bytes, max_terms: int = MAX_TERMS) -> Any:
-    """The one term that ``data`` is, version byte included.
+    """Decode ``data`` as exactly one term, starting with the version byte.
 
-    :raises TermError: it is not one whole term, or goes beyond MAX_BYTES, MAX_DEPTH or ``max_terms``.
+    :raises TermError: the data is not one complete term, or exceeds MAX_BYTES, MAX_DEPTH or ``max_terms``.
     """
     term, end = decode_at(data, 0, max_terms)
     if end != len(data):
-        raise TermError(f"{len(data) - end} bytes follow the term")
+        raise TermError(f"{len(data) - end} unexpected bytes follow the term")
     return term
 
 
 def decode_at(data: bytes, position: int, max_terms: int = MAX_TERMS) -> tuple[Any, int]:
-    """The term, version byte included, at ``position``, and the position after it.
+    """Decode the term whose version byte is at ``position``, and return the term and the position after it.
 
     :raises TermError: see :func:`decode`.
     """
     if len(data) > MAX_BYTES:
-        raise TermError(f"{len(data)} bytes are more than {MAX_BYTES}")
+        raise TermError(f"the term has {len(data)} bytes, but the limit is {MAX_BYTES}")
     parser = _Parser(data, position, max_terms)
-    if (version := parser.number(1)) != VERSION:
-        raise TermError(f"version {version} is not {VERSION}")
+    if (version := parser.read_uint(1)) != VERSION:
+        raise TermError(f"the term format version is {version}, expected {VERSION}")
     return parser.term(), parser.position
 
 
-def part_at(data: bytes, position: int) -> tuple[Any, int]:
-    """As :func:`decode_at`, for a term inside another, which has no version byte."""
+def decode_part_at(data: bytes, position: int) -> tuple[Any, int]:
+    """Decode a nested term, which has no version byte, and return the term and the position after it."""
     parser = _Parser(data, position, MAX_TERMS)
     return parser.term(), parser.position
 
 
 class _Parser:
-    """A position in the data. Each method consumes what it returns; those in ``_BY_TAG`` start after the tag."""
+    """A cursor over encoded terms. Each method consumes the bytes it decodes; ``_BY_TAG`` ones start after the tag."""
 
     def __init__(self, data: bytes, position: int, max_terms: int) -> None:
         self.position = position
@@ -76,87 +76,87 @@ class _Parser:
         self._terms_left = max_terms
         self._depth = 0
 
-    def take(self, size: int) -> bytes:
+    def read_bytes(self, size: int) -> bytes:
         start, self.position = self.position, self.position + size
         if self.position > len(self._data):
-            raise TermError("the term ends early")
+            raise TermError("the term is truncated")
         return self._data[start : self.position]
 
-    def number(self, size: int) -> int:
-        return int.from_bytes(self.take(size), "big")
+    def read_uint(self, size: int) -> int:
+        return int.from_bytes(self.read_bytes(size), "big")
 
     def term(self) -> Any:
-        tag = self.number(1)
+        tag = self.read_uint(1)
         if tag in _ATOMS:
             return self._atom(*_ATOMS[tag])
         if tag not in _BY_TAG:
-            raise TermError(f"tag {tag} is unknown")
+            raise TermError(f"unknown term tag {tag}")
         return _BY_TAG[tag](self)
 
     def terms(self, count: int) -> list[Any]:
         """Read the items of a tuple, a list or a map."""
         left = len(self._data) - self.position
         if count > left:
-            raise TermError(f"{count} terms cannot be in the {left} bytes that are left")
+            raise TermError(f"{count} terms do not fit in the remaining {left} bytes")
         if self._depth == MAX_DEPTH:
-            raise TermError(f"more than {MAX_DEPTH} terms inside each other")
-        self._spend(count)
+            raise TermError(f"terms are nested more than {MAX_DEPTH} levels deep")
+        self._count_terms(count)
         self._depth += 1
         items = [self.term() for _each in range(count)]
         self._depth -= 1
         return items
 
     def atom(self) -> Atom:
-        tag = self.number(1)
+        tag = self.read_uint(1)
         if tag not in _ATOMS:
-            raise TermError(f"tag {tag} where an atom belongs")
+            raise TermError(f"expected an atom, found tag {tag}")
         return self._atom(*_ATOMS[tag])
 
     def _atom(self, length_bytes: int, encoding: str) -> Atom:
         try:
-            text = self.take(self.number(length_bytes)).decode(encoding)
+            text = self.read_bytes(self.read_uint(length_bytes)).decode(encoding)
         except UnicodeDecodeError:
             raise TermError("an atom is not UTF-8") from None
         if len(text) > MAX_ATOM_CHARACTERS:
-            raise TermError(f"an atom of {len(text)} characters")
+            raise TermError(f"an atom has {len(text)} characters, but the limit is {MAX_ATOM_CHARACTERS}")
         return Atom(text)
 
-    def _spend(self, terms: int) -> None:
+    def _count_terms(self, terms: int) -> None:
         self._terms_left -= terms
         if self._terms_left < 0:
-            raise TermError("more terms than the limit")
+            raise TermError("the message has more terms than the limit allows")
 
     def big_integer(self, size: int) -> int:
         if size > MAX_INTEGER_BYTES:
-            raise TermError(f"an integer of {size} bytes")
-        sign, magnitude = self.number(1), int.from_bytes(self.take(size), "little")
+            raise TermError(f"an integer has {size} bytes, but the limit is {MAX_INTEGER_BYTES}")
+        sign, magnitude = self.read_uint(1), int.from_bytes(self.read_bytes(size), "little")
         if sign > 1:
-            raise TermError(f"an integer with sign {sign}")
+            raise TermError(f"an integer has the invalid sign byte {sign}")
         return -magnitude if sign else magnitude
 
     def finite_float(self) -> float:
-        value: float = struct.unpack(">d", self.take(8))[0]
+        value: float = struct.unpack(">d", self.read_bytes(8))[0]
         if not math.isfinite(value):
-            raise TermError("a float that is not finite")
+            raise TermError("a float is infinite or NaN")
         return value
 
     def string(self) -> list[int]:
-        size = self.number(2)
-        self._spend(size)
-        return list(self.take(size))
+        size = self.read_uint(2)
+        self._count_terms(size)
+        return list(self.read_bytes(size))
 
     def bits(self) -> Bits:
-        size, last = self.number(4), self.number(1)
+        size, last = self.read_uint(4), self.read_uint(1)
         if not 1 <= last <= 8 or not size:
-            raise TermError(f"a bitstring of {size} bytes, {last} bits in the last")
-        return Bits(self.take(size), last)
+            raise TermError(f"invalid bitstring: {size} bytes, with {last} bits in the last byte")
+        return Bits(self.read_bytes(size), last)
 
     def any_list(self) -> Any:
-        items = self.terms(self.number(4))
-        if self.number(1) == _NIL:
+        items = self.terms(self.read_uint(4))
+        if self.read_uint(1) == _NIL:
             return items
         if not items:
-            raise TermError("a list of no items with a tail")
+            raise TermError("an empty list has a tail")
         self.position -= 1  # that byte is the tag of the tail
         (tail,) = self.terms(1)
         if isinstance(tail, list):
@@ -166,7 +166,7 @@ class _Parser:
         return ImproperList(tuple(items), tail)
 
     def map(self) -> Any:
-        count = self.number(4)
+        count = self.read_uint(4)
         items = self.terms(2 * count)
         pairs = tuple(zip(items[::2], items[1::2]))
         # A sender can choose many keys with the same hash, unless they are of a type whose hashes Python salts.
@@ -179,42 +179,42 @@ class _Parser:
         return as_dict if len(as_dict) == count else Pairs(pairs)
 
     def ref(self) -> Ref:
-        count = self.number(2)
+        count = self.read_uint(2)
         if not 1 <= count <= _MAX_REF_WORDS:
-            raise TermError(f"a reference of {count} words")
-        return Ref(self.atom(), self.number(4), tuple(self.number(4) for _word in range(count)))
+            raise TermError(f"a reference has an invalid length of {count} words")
+        return Ref(self.atom(), self.read_uint(4), tuple(self.read_uint(4) for _word in range(count)))
 
     def export_fun(self) -> ExportFun:
         module, function = self.atom(), self.atom()
-        if self.number(1) != _SMALL_INTEGER:
-            raise TermError("an external fun without an arity")
-        return ExportFun(module, function, self.number(1))
+        if self.read_uint(1) != _SMALL_INTEGER:
+            raise TermError("an external fun has no arity")
+        return ExportFun(module, function, self.read_uint(1))
 
     def fun(self) -> Fun:
-        size = self.number(4)
+        size = self.read_uint(4)
         if size < 4:
-            raise TermError(f"a fun of {size} bytes")
-        return Fun(self.take(size - 4))
+            raise TermError(f"a fun has an invalid size of {size} bytes")
+        return Fun(self.read_bytes(size - 4))
 
 
 _BY_TAG: dict[int, Callable[[_Parser], Any]] = {
     70: _Parser.finite_float,
     77: _Parser.bits,
-    88: lambda parser: Pid(parser.atom(), parser.number(4), parser.number(4), parser.number(4)),
-    89: lambda parser: Port(parser.atom(), parser.number(4), parser.number(4)),
+    88: lambda parser: Pid(parser.atom(), parser.read_uint(4), parser.read_uint(4), parser.read_uint(4)),
+    89: lambda parser: Port(parser.atom(), parser.read_uint(4), parser.read_uint(4)),
     90: _Parser.ref,
-    _SMALL_INTEGER: lambda parser: parser.number(1),
-    98: lambda parser: int.from_bytes(parser.take(4), "big", signed=True),
-    104: lambda parser: tuple(parser.terms(parser.number(1))),
-    105: lambda parser: tuple(parser.terms(parser.number(4))),
+    _SMALL_INTEGER: lambda parser: parser.read_uint(1),
+    98: lambda parser: int.from_bytes(parser.read_bytes(4), "big", signed=True),
+    104: lambda parser: tuple(parser.terms(parser.read_uint(1))),
+    105: lambda parser: tuple(parser.terms(parser.read_uint(4))),
     _NIL: lambda _parser: [],
     107: _Parser.string,
     108: _Parser.any_list,
-    109: lambda parser: parser.take(parser.number(4)),
-    110: lambda parser: parser.big_integer(parser.number(1)),
-    111: lambda parser: parser.big_integer(parser.number(4)),
+    109: lambda parser: parser.read_bytes(parser.read_uint(4)),
+    110: lambda parser: parser.big_integer(parser.read_uint(1)),
+    111: lambda parser: parser.big_integer(parser.read_uint(4)),
     112: _Parser.fun,
     113: _Parser.export_fun,
     116: _Parser.map,
-    120: lambda parser: Port(parser.atom(), parser.number(8), parser.number(4)),
+    120: lambda parser: Port(parser.atom(), parser.read_uint(8), parser.read_uint(4)),
 }

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Encode the external term format (the ERTS User's Guide, ``erl_ext_dist``) as OTP 25 and later read it."""
+"""Encodes Erlang's external term format (``erl_ext_dist`` in the ERTS User's Guide) for OTP 25 and later."""
 
 from __future__ import annotations
 
@@ -29,16 +29,16 @@ _NIL = bytes((106,))
 
 
 def encode(term: Any) -> bytes:
-    """The term with its version byte.
+    """Encode a term, starting with the version byte.
 
-    :raises TermError: it, or something in it, is not a term: a plain ``str``, None, an object, a float that is not
-        finite, or it goes beyond MAX_DEPTH, MAX_INTEGER_BYTES or a field of the format.
+    :raises TermError: the value contains something that is not an Erlang term (a plain ``str``, None, an object, a
+        non-finite float), or exceeds MAX_DEPTH, MAX_INTEGER_BYTES or the size of a field.
     """
     return bytes((VERSION,)) + encode_part(term)
 
 
 def encode_part(term: Any) -> bytes:
-    """As :func:`encode`, for a term inside another, which has no version byte."""
+    """Encode a nested term, which has no version byte."""
     try:
         return _term(term, MAX_DEPTH + 1)
     except (struct.error, OverflowError):
@@ -47,7 +47,7 @@ def encode_part(term: Any) -> bytes:
 
 def _term(term: Any, levels: int) -> bytes:
     if not levels:
-        raise TermError(f"more than {MAX_DEPTH} terms inside each other")
+        raise TermError(f"terms are nested more than {MAX_DEPTH} levels deep")
     # Ansible tags the values that it hands out, and so subclasses int, list and other types.
     for kind in type(term).__mro__:
         if kind in _SIMPLE:
@@ -55,16 +55,16 @@ def _term(term: Any, levels: int) -> bytes:
         if kind in _COMPOUND:
             head, items, end = _COMPOUND[kind](term)
             return b"".join([head, *(_term(item, levels - 1) for item in items), end])
-    raise TermError(f"a {type(term).__name__} is no term")
+    raise TermError(f"a value of type {type(term).__name__} is not an Erlang term")
 
 
 def _atom(text: str) -> bytes:
     if len(text) > MAX_ATOM_CHARACTERS:
-        raise TermError(f"an atom of {len(text)} characters")
+        raise TermError(f"an atom has {len(text)} characters, but the limit is {MAX_ATOM_CHARACTERS}")
     try:
         raw = text.encode()
     except UnicodeEncodeError:
-        raise TermError("an atom that has no UTF-8 form") from None
+        raise TermError("an atom cannot be encoded as UTF-8") from None
     return (struct.pack(">BB", 119, len(raw)) if len(raw) < 256 else struct.pack(">BH", 118, len(raw))) + raw
 
 
@@ -75,14 +75,14 @@ def _int(value: int) -> bytes:
         return struct.pack(">Bi", 98, value)
     size = (value.bit_length() + 7) // 8
     if size > MAX_INTEGER_BYTES:
-        raise TermError(f"an integer of {size} bytes")
+        raise TermError(f"an integer has {size} bytes, but the limit is {MAX_INTEGER_BYTES}")
     head = struct.pack(">BB", 110, size) if size < 256 else struct.pack(">BI", 111, size)
     return head + bytes((value < 0,)) + abs(value).to_bytes(size, "little")
 
 
 def _float(value: float) -> bytes:
     if not math.isfinite(value):
-        raise TermError("a float that is not finite")
+        raise TermError("a float is infinite or NaN")
     return struct.pack(">Bd", 70, value)
 
 
@@ -121,14 +121,14 @@ def _tuple(value: tuple[Any, ...]) -> _Parts:
 
 def _list(value: list[Any]) -> _Parts:
     if len(value) < 65536 and set(map(type, value)) == {int} and 0 <= min(value) <= max(value) < 256:
-        # The compact form of a text, which is read as the same list.
+        # STRING_EXT, the compact encoding of a list of bytes. It decodes to the same list.
         return struct.pack(">BH", 107, len(value)) + bytes(value), (), b""
     return struct.pack(">BI", 108, len(value)) if value else b"", value, _NIL
 
 
 def _improper_list(value: ImproperList) -> _Parts:
     if not value.items or isinstance(value.tail, (list, ImproperList)):
-        raise TermError("an improper list has items and a tail that is no list")
+        raise TermError("an improper list needs at least one item, and a tail that is not a list")
     return struct.pack(">BI", 108, len(value.items)), (*value.items, value.tail), b""
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ask epmd (the ERTS User's Guide, ``erl_dist_protocol``, "EPMD Protocol")."""
+"""A client for epmd, the Erlang port mapper ("EPMD Protocol" in ``erl_dist_protocol``, ERTS User's Guide)."""
 
 from __future__ import annotations
 
@@ -16,77 +16,91 @@ from .errors import EpmdUnreachable, GarbledAnswer, NotRegistered
 _NAMES_REQUEST = b"\x00\x01\x6e"
 _PORT2_REQ = 122
 _PORT2_RESP = 119
-_MAX_PORT_ANSWER = 4096
-_MAX_NAMES_ANSWER = 1024 * 1024
+_MAX_PORT_RESPONSE = 4096
+_MAX_NAMES_RESPONSE = 1024 * 1024
 _NAME_LINE = re.compile(r"name (\S+) at port ([0-9]{1,5})")
 
 
 async def port_of(node: str, address: Address, epmd_port: int, deadline: float, dial: Dial = dial) -> int:
-    """The distribution port of a node.
+    """Look up the distribution port of a node in epmd.
 
-    :param node: its full name; epmd knows the part before the first ``@``.
-    :param deadline: a time of the running loop.
-    :raises EpmdUnreachable: epmd did not take the connection, broke it off, or did not answer in time.
-    :raises NotRegistered: it knows no such node.
-    :raises GarbledAnswer: what answers is no epmd.
+    :param node: the full node name. epmd registers only the part before the first ``@``.
+    :param deadline: a time on the event loop's clock.
+    :raises EpmdUnreachable: epmd refused or dropped the connection, or did not respond in time.
+    :raises NotRegistered: the node is not registered with epmd.
+    :raises GarbledAnswer: the service on that port is not epmd.
     """
     where = f"epmd for {node} on {address.text(epmd_port)}"
     name = node.partition("@")[0].encode()
     request = (len(name) + 1).to_bytes(2, "big") + bytes((_PORT2_REQ,)) + name
-    answer = await _ask(where, address, epmd_port, request, _MAX_PORT_ANSWER, _is_whole_port_answer, deadline, dial)
-    if answer[:2] == bytes((_PORT2_RESP, 1)):
-        raise NotRegistered(f"{node}: epmd on {address.text(epmd_port)} knows no such node: is it running?")
-    port = _parse_port(answer, name)
+    response = await _query(
+        where, address, epmd_port, request, _MAX_PORT_RESPONSE, _is_complete_port_response, deadline, dial
+    )
+    if response[:2] == bytes((_PORT2_RESP, 1)):
+        raise NotRegistered(
+            f"{node} is not registered with epmd on {address.text(epmd_port)}: check that it is running"
+        )
+    port = _parse_port(response, name)
     if not port:
-        raise GarbledAnswer(f"what answers as {where} is not epmd: check driver_config.epmd_port")
+        raise GarbledAnswer(
+            f"{where} sent an invalid response, so the service is not epmd: check driver_config.epmd_port"
+        )
     return port
 
 
 async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, int]]:
-    """Every node that epmd on ``host`` knows: the part of its name before the ``@``, and its distribution port.
+    """Return the name (without ``@host``) and the distribution port of each node registered with epmd on ``host``.
 
-    :param timeout: seconds, for everything.
-    :raises EpmdUnreachable: the host has no address, or epmd did not answer to the end in time.
-    :raises GarbledAnswer: what answers is no epmd, or its answer is cut off.
+    :param timeout: seconds for the whole operation.
+    :raises EpmdUnreachable: the host does not resolve, or epmd did not finish its response in time.
+    :raises GarbledAnswer: the service on that port is not epmd, or the response is truncated.
     """
     deadline = asyncio.get_running_loop().time() + timeout
     failure = EpmdUnreachable(f"host {host!r} has no address")
-    for address, its_deadline in shared_out(await addresses_of(host, deadline, EpmdUnreachable), deadline):
+    for address, address_deadline in shared_out(await addresses_of(host, deadline, EpmdUnreachable), deadline):
         where = f"epmd on {address.text(epmd_port)}"
         try:
-            answer = await _ask(where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_ANSWER, None, its_deadline, dial)
+            response = await _query(
+                where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, address_deadline, dial
+            )
         except EpmdUnreachable as error:
             failure = error
             continue
-        found = _parse_names(answer)
+        found = _parse_names(response)
         if found is None:
-            raise GarbledAnswer(f"what answers as {where} is not epmd, or its answer is cut off")
+            raise GarbledAnswer(
+                f"{where} sent an invalid response: the service is not epmd, or the response is truncated"
+            )
         return found
     raise failure
 
 
-def _is_whole_port_answer(answer: bytes) -> bool:
-    """Tag, result, port, type, protocol, two versions, name, extra; tag and result alone when it knows no node."""
-    if answer[:1] != bytes((_PORT2_RESP,)) or answer[1:2] not in (b"", b"\x00"):
-        return len(answer) >= 2
-    extra_at = 12 + int.from_bytes(answer[10:12], "big")
-    return len(answer) >= extra_at + 2 + int.from_bytes(answer[extra_at : extra_at + 2], "big")
+def _is_complete_port_response(response: bytes) -> bool:
+    """Return True if a PORT2_RESP is complete.
+
+    Its fields are tag, result, port, type, protocol, two versions, name and extra. For an unknown node it has only the
+    tag and the result.
+    """
+    if response[:1] != bytes((_PORT2_RESP,)) or response[1:2] not in (b"", b"\x00"):
+        return len(response) >= 2
+    extra_at = 12 + int.from_bytes(response[10:12], "big")
+    return len(response) >= extra_at + 2 + int.from_bytes(response[extra_at : extra_at + 2], "big")
 
 
-def _parse_port(answer: bytes, name: bytes) -> Optional[int]:
-    if answer[:2] != bytes((_PORT2_RESP, 0)) or not _is_whole_port_answer(answer):
+def _parse_port(response: bytes, name: bytes) -> Optional[int]:
+    if response[:2] != bytes((_PORT2_RESP, 0)) or not _is_complete_port_response(response):
         return None
-    if answer[10 : 12 + len(name)] != len(name).to_bytes(2, "big") + name:
+    if response[10 : 12 + len(name)] != len(name).to_bytes(2, "big") + name:
         return None
-    return int.from_bytes(answer[2:4], "big")
+    return int.from_bytes(response[2:4], "big")
 
 
-def _parse_names(answer: bytes) -> Optional[list[tuple[str, int]]]:
-    """Epmd's own port in four bytes, then one line a node."""
-    if len(answer) < 4:
+def _parse_names(response: bytes) -> Optional[list[tuple[str, int]]]:
+    """Parse a NAMES response (epmd's port in four bytes, then one line per node). Return None if it is malformed."""
+    if len(response) < 4:
         return None
     try:
-        lines = answer[4:].decode().split("\n")
+        lines = response[4:].decode().split("\n")
     except UnicodeDecodeError:
         return None
     if lines.pop():
@@ -97,35 +111,37 @@ def _parse_names(answer: bytes) -> Optional[list[tuple[str, int]]]:
     return [(match.group(1), int(match.group(2))) for match in found if match]
 
 
-async def _ask(
+async def _query(
     where: str,
     address: Address,
     epmd_port: int,
     request: bytes,
     limit: int,
-    is_whole: Optional[Callable[[bytes], bool]],
+    is_complete: Optional[Callable[[bytes], bool]],
     deadline: float,
     dial: Dial,
 ) -> bytes:
-    """The bytes of epmd's answer, until ``is_whole`` holds or epmd closes the connection."""
+    """Send a request to epmd, and read until ``is_complete`` returns True or epmd closes the connection."""
     try:
         sock = await dial(address, epmd_port, deadline)
     except OSError as error:
         refused = error.errno == errno.ECONNREFUSED
-        raise EpmdUnreachable(f"no {where}: {error.strerror or error}", hopeless=refused) from None
+        raise EpmdUnreachable(f"cannot connect to {where}: {error.strerror or error}", hopeless=refused) from None
     except DeadlinePassed:
-        raise EpmdUnreachable(f"no {where}: nothing took the connection in time") from None
-    loop, answer = asyncio.get_running_loop(), b""
+        raise EpmdUnreachable(f"cannot connect to {where}: the connection timed out") from None
+    loop, response = asyncio.get_running_loop(), b""
     try:
         await before(deadline, loop.sock_sendall(sock, request))
         while data := await before(deadline, loop.sock_recv(sock, 65536)):
-            answer += data
-            if len(answer) > limit or (is_whole and is_whole(answer)):
+            response += data
+            if len(response) > limit or (is_complete and is_complete(response)):
                 break
-        return answer
+        return response
     except OSError as error:
-        raise EpmdUnreachable(f"{where} broke off: {error.strerror or error}") from None
+        raise EpmdUnreachable(f"{where} dropped the connection: {error.strerror or error}") from None
     except DeadlinePassed:
-        raise EpmdUnreachable(f"{where} took the connection and did not answer in time", silent=not answer) from None
+        raise EpmdUnreachable(
+            f"{where} accepted the connection but did not respond in time", silent=not response
+        ) from None
     finally:
         sock.close()

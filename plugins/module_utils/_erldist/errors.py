@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Why a member gave no answer. Each text is for the user: it names the node, where it was sought, and what to do."""
+"""Errors of the Erlang distribution client. Each message names the node, its address and the next step."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from typing import Optional
 from .._model.errors import ClusterError, UnreachableError
 
 EPMD, PORT, HANDSHAKE, COOKIE = "epmd", "port", "handshake", "cookie"
-"""The phases of an opening, in their order."""
+"""The phases of connecting to a node, in order."""
 
 
 class EpmdUnreachable(UnreachableError):
-    """The host's name has no address, or nothing answers as epmd there."""
+    """The host name does not resolve, or epmd on the host does not respond."""
 
     phase = EPMD
 
 
 class NotRegistered(UnreachableError):
-    """epmd answers and knows no node of that name."""
+    """epmd responds, but the node is not registered with it."""
 
     hopeless = True
     phase = PORT
@@ -33,7 +33,7 @@ class NodeUnreachable(UnreachableError):
 
 
 class TlsFailed(UnreachableError):
-    """The node and we do not accept each other's certificates, or one of the two does not speak TLS."""
+    """One side rejected the other's certificate, or only one side uses TLS."""
 
 
 class HandshakeRefused(UnreachableError):
@@ -45,34 +45,34 @@ class NameInUse(HandshakeRefused):
 
 
 class WrongNode(UnreachableError):
-    """A node with another name answers."""
+    """The node at the address has a different name than expected."""
 
     hopeless = True
 
 
 class CookieRejected(UnreachableError):
-    """The node and we don't have the same cookie, which is that of the other members."""
+    """The node's cookie differs from the cluster's cookie that the driver uses."""
 
     hopeless = True
     phase = COOKIE
 
 
 class GarbledAnswer(UnreachableError):
-    """What answers doesn't keep to the protocol, or goes beyond our limits."""
+    """The peer violated the protocol, or its message exceeds our size limits."""
 
 
 class ConnectionLost(UnreachableError):
-    """The connection was closed before the answer came."""
+    """The connection was closed before the reply arrived."""
 
 
 class CallTimeout(UnreachableError):
-    """The deadline of an opening or of a call passed. ``silent``: not one byte came in that time."""
+    """A handshake or a call timed out. ``silent`` is True if no data at all arrived in that time."""
 
 
 class BadRpc(ClusterError):
-    """The node made the call and it failed there.
+    """A remote call reached the node and failed there.
 
-    ``missing`` is the function that is not there, with its arity, where that is the reason.
+    ``missing`` is the undefined function, as ``module:function/arity``, if that caused the failure.
     """
 
     def __init__(self, reason: str, missing: Optional[str] = None) -> None:

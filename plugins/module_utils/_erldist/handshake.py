@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The distribution handshake, version 6, from the side that connects (the ERTS User's Guide, ``erl_dist_protocol``).
+"""The client side of the Erlang distribution handshake, version 6 (``erl_dist_protocol`` in the ERTS User's Guide).
 
-It does no I/O: frames in, bytes to send out. We are a hidden node: without the flag PUBLISHED the peer does not
-announce us to other nodes, and without DIST_HDR_ATOM_CACHE and FRAGMENTS every message arrives whole.
+No I/O: it takes frames and returns bytes to send. We connect as a hidden node: without the flag PUBLISHED the peer does
+not announce us to other nodes. Without DIST_HDR_ATOM_CACHE and FRAGMENTS, every message arrives in one piece.
 """
 
 from __future__ import annotations
@@ -42,27 +42,28 @@ class _Capability(enum.IntEnum):
 
 _FLAGS = sum(_Capability)
 _NAME_ME = 1 << 33
-# A late answer makes the peer connect back to us; it must not wait for a resolver first.
+# A late reply makes the peer connect back to our host name. An IP address spares it a DNS lookup.
 _OWN_HOST = "127.0.0.1"
 
-# The protocol's digest, not our choice; a Python in FIPS mode gives MD5 for no other use.
+# The protocol requires MD5. In FIPS mode, Python provides MD5 only with this flag.
 _NOT_FOR_SECURITY: dict[str, Any] = {"usedforsecurity": False} if sys.version_info >= (3, 9) else {}
 
 
 class Handshake:
-    """
+    """The state machine of one handshake.
+
     :param peer: the full name of the expected node.
     :param where: node, address and port, for messages.
-    :param own_name: a name of our own, or None for one that the peer gives us. A name of our own stays in the peer's
-        tables, and can be in use; one that is given is used again for the next who asks.
-    :param length_bytes: how many bytes the length before a frame has: 2 over plain TCP, 4 over TLS.
+    :param own_name: our node name, or None to let the peer assign one. A fixed name stays in the peer's tables and may
+        already be in use. The peer reuses assigned names for later clients.
+    :param length_bytes: the size of a frame's length prefix: 2 over plain TCP, 4 over TLS.
     """
 
     MAX_FRAME = 4096
 
     def __init__(self, peer: str, where: str, cookie: str, own_name: Optional[str], length_bytes: int = 2) -> None:
         if any(character > "\xff" for character in cookie):
-            raise CookieRejected(f"no cookie for {where} can have such characters: check driver_config.cookie")
+            raise CookieRejected(f"the cookie for {where} has characters outside Latin-1: check driver_config.cookie")
         self._peer = peer
         self._where = where
         self._cookie = cookie.encode("latin-1")
@@ -74,24 +75,24 @@ class Handshake:
         self.done = False
 
     def start(self) -> bytes:
-        """The first frame to send."""
+        """Return the first frame to send."""
         name = (self.own_name or _OWN_HOST).encode()
         flags = _FLAGS if self.own_name else _FLAGS | _NAME_ME
-        return self._framed(struct.pack(">cQIH", b"N", flags, self.creation, len(name)) + name)
+        return self._add_length_prefix(struct.pack(">cQIH", b"N", flags, self.creation, len(name)) + name)
 
     def feed(self, frame: bytes) -> bytes:
-        """
-        :param frame: the next frame from the peer, without its length.
-        :returns: what to send now, maybe nothing.
-        :raises UnreachableError: in the subclass that says what the peer refuses.
+        """Process the next frame from the peer, and return the bytes to send, which may be empty.
+
+        :param frame: the frame without its length prefix.
+        :raises UnreachableError: the handshake failed. The subclass identifies the cause.
         """
         try:
             return self._step(frame)
         except (struct.error, UnicodeDecodeError):
-            raise self._garbled("a frame that is cut off") from None
+            raise self._protocol_error("a truncated frame") from None
 
     def on_close(self) -> UnreachableError:
-        """What it means that the peer closes now."""
+        """Return the error to report if the peer closes the connection at the current step."""
         if self._step == self._on_acknowledgement:
             return self._cookie_rejected()
         return ConnectionLost(f"{self._where} closed the connection during the handshake")
@@ -99,9 +100,9 @@ class Handshake:
     def _on_status(self, frame: bytes) -> bytes:
         status = frame[1:]
         if frame[:1] != b"s":
-            raise self._garbled("something else than a status")
+            raise self._protocol_error("something other than a status")
         if status.startswith(b"named:") and not self.own_name:
-            name, rest = _name_at(status, 6)
+            name, rest = _read_name(status, 6)
             self.own_name = name
             (self.creation,) = struct.unpack(">I", rest)
         elif status == b"alive":
@@ -115,30 +116,30 @@ class Handshake:
                 " version of Erlang/OTP is not supported (25 to 28 are)"
             )
         elif status not in (b"ok", b"ok_simultaneous") or not self.own_name:
-            raise self._garbled("an unknown status")
+            raise self._protocol_error("an unknown status")
         self._step = self._on_challenge
         return b""
 
     def _on_challenge(self, frame: bytes) -> bytes:
         if frame[:1] != b"N":
-            raise self._garbled("something else than a challenge")
+            raise self._protocol_error("something other than a challenge")
         _flags, challenge, _creation = struct.unpack_from(">QII", frame, 1)
-        name, _extra = _name_at(frame, 17)
+        name, _extra = _read_name(frame, 17)
         if name != self._peer:
-            text = f"{self._where} answers as {name!r}: it is not the expected node"
+            text = f"{self._where} answers as {name!r}, which is not the expected node"
             raise WrongNode(text, answers_as=name)
         self._step = self._on_acknowledgement
-        return self._framed(struct.pack(">cI", b"r", self._challenge) + self._digest(challenge))
+        return self._add_length_prefix(struct.pack(">cI", b"r", self._challenge) + self._digest(challenge))
 
     def _on_acknowledgement(self, frame: bytes) -> bytes:
         if frame[:1] != b"a" or len(frame) != 17:
-            raise self._garbled("something else than an acknowledgement")
+            raise self._protocol_error("something other than an acknowledgement")
         if not hmac.compare_digest(frame[1:], self._digest(self._challenge)):
             raise self._cookie_rejected()
         self.done = True
         return b""
 
-    def _framed(self, payload: bytes) -> bytes:
+    def _add_length_prefix(self, payload: bytes) -> bytes:
         return len(payload).to_bytes(self.length_bytes, "big") + payload
 
     def _digest(self, challenge: int) -> bytes:
@@ -146,18 +147,19 @@ class Handshake:
 
     def _cookie_rejected(self) -> CookieRejected:
         return CookieRejected(
-            f"cookie rejected by {self._where}: check driver_config.cookie or cookie_file, and the cookie there"
+            f"cookie rejected by {self._where}: check that driver_config.cookie or cookie_file matches the "
+            "node's cookie"
         )
 
-    def _garbled(self, got: str) -> GarbledAnswer:
+    def _protocol_error(self, got: str) -> GarbledAnswer:
         return GarbledAnswer(
-            f"{self._where} does not speak the Erlang distribution protocol as OTP 25 to 28 do (it sent {got}):"
+            f"{self._where} does not use the Erlang distribution protocol of OTP 25 to 28 (it sent {got}):"
             " check address and port"
         )
 
 
-def _name_at(data: bytes, position: int) -> tuple[str, bytes]:
-    """A name with its length before it, and what follows."""
+def _read_name(data: bytes, position: int) -> tuple[str, bytes]:
+    """Read a length-prefixed name, and return the name and the remaining bytes."""
     (size,) = struct.unpack_from(">H", data, position)
     end = position + 2 + size
     if not size or end > len(data):

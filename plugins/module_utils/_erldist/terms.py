@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Erlang terms in Python, where Python has no type of its own for them.
+"""Python classes for the Erlang terms that have no built-in Python equivalent.
 
-Integers, floats, tuples, lists, ``bytes`` (binaries) and dicts (maps) are Python's own. A plain ``str`` is not a term,
-since it could be an atom, a binary or a list: say ``Atom(text)``, ``text.encode()`` or ``charlist(text)``.
+Integers, floats, tuples, lists, ``bytes`` (binaries) and dicts (maps) are used directly. A plain ``str`` is not a term,
+since it could mean an atom, a binary or a list: use ``Atom(text)``, ``text.encode()`` or ``charlist(text)``.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from .._model.errors import UnreachableError
 
 MAX_ATOM_CHARACTERS = 255
 MAX_INTEGER_BYTES = 1024
-"""Far more than any member sends, and few enough for Python to print."""
+"""The size limit for integers: far above what members send, and small enough for Python to print."""
 
 
 class TermError(ValueError):
-    """Bytes that are not a term within the limits, or a Python value that is not a term."""
+    """A term cannot be decoded or encoded, because it is invalid or exceeds a limit."""
 
 
 class Atom(str):
-    """An atom; equal to the ``str`` of the same text."""
+    """An Erlang atom. It compares equal to a ``str`` with the same text."""
 
     __slots__ = ()
 
@@ -56,7 +56,7 @@ class Ref:
 
 @dataclass(frozen=True)
 class ExportFun:
-    """``fun module:function/arity``."""
+    """An external fun: ``fun module:function/arity``."""
 
     module: Atom
     function: Atom
@@ -65,14 +65,14 @@ class ExportFun:
 
 @dataclass(frozen=True)
 class Fun:
-    """Any other fun. ``data`` is its external form after the size, which only the node that made it understands."""
+    """A local fun. ``data`` is its encoding after the size field, which only the originating node can interpret."""
 
     data: bytes
 
 
 @dataclass(frozen=True)
 class Bits:
-    """A bitstring of ``8 * (len(data) - 1) + last`` bits; ``last`` (1 to 8) of the last byte count, from the top."""
+    """An Erlang bitstring. Only the ``last`` (1 to 8) most significant bits of the final byte are used."""
 
     data: bytes
     last: int
@@ -80,7 +80,7 @@ class Bits:
 
 @dataclass(frozen=True)
 class ImproperList:
-    """``[item, ... | tail]`` where the tail is not a list."""
+    """An Erlang list whose tail is not a list: ``[item, ... | tail]``."""
 
     items: tuple[Any, ...]
     tail: Any
@@ -88,26 +88,26 @@ class ImproperList:
 
 @dataclass(frozen=True)
 class Pairs:
-    """A map whose keys a dict can't hold: lists, or keys that are equal in Python only, such as 1 and 1.0."""
+    """An Erlang map that a dict cannot hold: its keys are lists, or are equal only in Python (1 and 1.0)."""
 
     pairs: tuple[tuple[Any, Any], ...]
 
 
 def charlist(text: str) -> list[int]:
-    """``"text"`` as Erlang writes it: the list of its code points."""
+    """Convert text to an Erlang string, which is a list of code points."""
     return [ord(character) for character in text]
 
 
-def names_in(answer: Any, asked: str) -> frozenset[str]:
+def names_in(answer: Any, query: str) -> frozenset[str]:
     """Return the node names in a term.
 
-    :param asked: the query that returned the term, for messages.
+    :param query: the query that returned the term, for messages.
     :raises UnreachableError: the term is not a list of printable atoms.
     """
     if answer == []:
         return frozenset()
     if not isinstance(answer, list) or not set(map(type, answer)) <= {Atom}:
-        raise UnreachableError(f"{asked} gave no list of node names")
+        raise UnreachableError(f"{query} did not return a list of node names")
     if not all(map(str.isprintable, answer)):
-        raise UnreachableError(f"{asked} gave a name that cannot be printed")
+        raise UnreachableError(f"{query} returned a name with unprintable characters")
     return frozenset(map(str, answer))

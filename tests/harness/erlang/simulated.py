@@ -20,7 +20,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import VERSION, decode_at, part_at
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.decoder import (
+    VERSION,
+    decode_at,
+    decode_part_at,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.encoder import encode_part
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 
@@ -97,9 +101,9 @@ class _Member(asyncio.Protocol):
 def _answer_to(frame: bytes) -> bytes:
     """To ``{'$gen_call', {Pid, Ref}, Call}``, whatever is called."""
     _control, position = decode_at(frame, 1)
-    _kind, position = part_at(frame, position + 3)
-    _pid, after_pid = part_at(frame, position + 2)
-    _ref, after_ref = part_at(frame, after_pid)
+    _kind, position = decode_part_at(frame, position + 3)
+    _pid, after_pid = decode_part_at(frame, position + 2)
+    _ref, after_ref = decode_part_at(frame, after_pid)
     to = bytes((112, VERSION, 104, 3, 97, 2)) + encode_part(Atom("")) + frame[position + 2 : after_pid]
     return to + bytes((VERSION, 104, 2)) + frame[after_pid:after_ref] + _ANSWER
 

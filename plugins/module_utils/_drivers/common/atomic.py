@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Confines interruptions to the gaps between atomic parts of a change.
+"""Defers interruptions, so that a run stops only between the atomic parts of a change.
 
-An interruption is the cancellation of :meth:`Driver.perform`. Parts that have started run to their end, and no new part
-starts. A second interruption ends the running parts at once.
+An interruption is the cancellation of :meth:`Driver.perform`. Parts that have started run to completion, and no new
+part starts. A second interruption cancels the running parts immediately.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 async def atomic(part: Callable[[], Awaitable[T]]) -> T:
-    """Run a part to its end, deferring an interruption until then."""
+    """Run a coroutine to completion, and only then raise an interruption that arrived meanwhile."""
     task = asyncio.ensure_future(part())
     try:
         return await asyncio.shield(task)
@@ -39,7 +39,7 @@ async def changed(action: Action, change: Callable[[], Awaitable[Outcome]], repo
 
 
 async def side_by_side(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
-    """Run parts concurrently. An interruption is passed to each part, and raised once all have ended."""
+    """Run coroutines concurrently. An interruption is passed to each, and raised once all have ended."""
     tasks = [asyncio.ensure_future(part()) for part in parts]
     try:
         return list(await asyncio.gather(*tasks))
@@ -53,10 +53,10 @@ async def side_by_side(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
 
 
 async def finished(begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]) -> None:
-    """Start many parts, then run one final step for those that started, such as verifying them.
+    """Run ``begin``, then run ``finish`` even if the run was interrupted.
 
-    :param begin: starts the parts, and can be interrupted between them.
-    :param finish: runs to its end in any case.
+    :param begin: starts the changes, and can be interrupted between them.
+    :param finish: verifies or completes the changes that were started.
     """
     try:
         await begin()

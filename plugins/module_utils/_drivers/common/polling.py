@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Polls a cluster until a condition holds or the time is up."""
+"""Polls a cluster until a condition holds or a timeout expires."""
 
 from __future__ import annotations
 
@@ -12,16 +12,13 @@ from ..._model.observation import Observation
 
 _POLL = 0.1
 SETTLE = 15.0
-"""Seconds that a mesh gets to complete itself. 20 Erlang nodes took up to 3.7, and 50 up to 2.9."""
+"""Seconds to wait for a mesh to complete its links. 20 to 50 Erlang nodes need up to 4."""
 UNCHANGED = 5.0
 """Seconds without a change in the views after which the wait ends."""
 
 
 async def until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL) -> bool:
-    """Check the condition at once, and then every ``poll`` seconds.
-
-    :returns: whether it held in time.
-    """
+    """Poll a condition every ``poll`` seconds, starting now. Return False if it does not hold within ``seconds``."""
     now = asyncio.get_running_loop().time
     deadline = now() + seconds
     while not await holds():
@@ -31,9 +28,7 @@ async def until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: floa
     return True
 
 
-async def until_it_lasts(
-    holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL
-) -> None:
+async def until_stable(holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL) -> None:
     """Wait until the condition holds, then keep checking for ``lasts`` seconds or until it breaks.
 
     The caller reads the outcome from the state that ``holds`` saw last.
@@ -49,7 +44,7 @@ async def until_it_lasts(
 async def settled(
     observe: Callable[[], Awaitable[Observation]], done: Callable[[Observation], bool], poll: float
 ) -> Observation:
-    """Observe every ``poll`` seconds until ``done`` holds, the views no longer change, or the time is over.
+    """Observe the cluster until ``done`` returns True, the views stop changing, or the timeout expires.
 
     :returns: the last observation.
     """

@@ -43,11 +43,11 @@ def tls_of(driver_config: Mapping[str, Any]) -> Optional[Tls]:
     if not options["validate_certs"]:
         context.verify_mode = ssl.CERT_NONE
     if options["ca_cert"] is not None:
-        context.load_verify_locations(cadata=_certificates(options, "ca_cert"))
+        context.load_verify_locations(cadata=_read_certificates(options, "ca_cert"))
     elif options["validate_certs"]:
         context.load_default_certs(ssl.Purpose.SERVER_AUTH)
     if options["client_cert"] is not None:
-        _load_own(options, context)
+        _load_client_certificate(options, context)
     elif options["client_key"] is not None:
         raise _error("client_cert", "is required by client_key")
     return Tls(context, options["check_hostname"] and options["validate_certs"], options["client_cert"] is not None)
@@ -61,9 +61,9 @@ def _error(key: str, problem: str) -> OptionError:
     return OptionError(f"driver_config.tls.{key}", problem)
 
 
-def _certificates(options: Mapping[str, Any], key: str) -> str:
+def _read_certificates(options: Mapping[str, Any], key: str) -> str:
     """Return the text of a file that contains at least one certificate."""
-    text = _text(options, key)
+    text = _read_file(options, key)
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text)
     except (ssl.SSLError, ValueError):
@@ -71,20 +71,20 @@ def _certificates(options: Mapping[str, Any], key: str) -> str:
     return text
 
 
-def _load_own(options: Mapping[str, Any], context: ssl.SSLContext) -> None:
-    text = _certificates(options, "client_cert")
+def _load_client_certificate(options: Mapping[str, Any], context: ssl.SSLContext) -> None:
+    text = _read_certificates(options, "client_cert")
     key = "client_cert" if options["client_key"] is None else "client_key"
-    if _PRIVATE_KEY not in (_text(options, key) if key == "client_key" else text):
+    if _PRIVATE_KEY not in (_read_file(options, key) if key == "client_key" else text):
         problem = f"{options[key]!r} contains no private key in PEM form"
-        raise _error(key, problem if key == "client_key" else f"{problem}, and there is no client_key")
+        raise _error(key, problem if key == "client_key" else f"{problem}, and client_key is not set")
     try:
-        context.load_cert_chain(options["client_cert"], options["client_key"], _no_passphrase)
+        context.load_cert_chain(options["client_cert"], options["client_key"], _reject_passphrase)
     except _EncryptedKey:
-        problem = "is encrypted, and a passphrase is not supported: give a key without one that only its user can read"
+        problem = "is encrypted, and a passphrase is not supported: use an unencrypted key that only its owner can read"
     except OSError as error:
         reason = getattr(error, "reason", None) or error.strerror or "no reason given"
         if reason == "KEY_VALUES_MISMATCH":
-            problem = f"is not the key of the certificate in {options['client_cert']!r}"
+            problem = f"does not match the certificate in {options['client_cert']!r}"
         else:
             problem = f"cannot be used: {reason.lower().replace('_', ' ')}"
     else:
@@ -92,7 +92,7 @@ def _load_own(options: Mapping[str, Any], context: ssl.SSLContext) -> None:
     raise _error(key, f"the key in {options[key]!r} {problem}")
 
 
-def _text(options: Mapping[str, Any], key: str) -> str:
+def _read_file(options: Mapping[str, Any], key: str) -> str:
     path = options[key]
     try:
         with open(path, "rb") as file:
@@ -102,9 +102,9 @@ def _text(options: Mapping[str, Any], key: str) -> str:
     except (OSError, ValueError) as error:
         raise _error(key, f"cannot read {path!r}: {getattr(error, 'strerror', None) or error}") from None
     if len(content) > _MAX_BYTES:
-        raise _error(key, f"{path!r} is too large, {_MAX_BYTES} bytes is the limit")
+        raise _error(key, f"{path!r} is too large: the limit is {_MAX_BYTES} bytes")
     return content.decode("ascii", "ignore")  # there may be comments in any language between the certificates
 
 
-def _no_passphrase() -> NoReturn:
+def _reject_passphrase() -> NoReturn:
     raise _EncryptedKey

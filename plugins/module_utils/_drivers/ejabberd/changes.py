@@ -39,36 +39,37 @@ from ..common.beam.members import BeamMembers, watch_removal
 from ..common.polling import until
 from .view import IS_LOADED, KNOWN, RUNNING, TABLES_WITH_RECORDS
 
-_JOIN = 120.0
-"""Seconds for a node to copy the whole database; an empty one took 1.2."""
-_JOINED = 10.0
-"""Seconds within which both nodes have to list each other. They count from when both return a view again, which a
-node does once its tables are loaded."""
+_JOIN_TIMEOUT = 120.0
+"""Seconds for a joining node to copy the whole database. An empty database takes about one second."""
+_LISTED_TIMEOUT = 10.0
+"""Seconds within which both nodes must list each other, counted from when both have loaded their tables."""
 _STILL_LISTED = "a member still lists it"
-_OFF = 10.0
-"""Seconds in which Mnesia notices that a node has halted, and forgets it."""
+_FORGET_TIMEOUT = 10.0
+"""Seconds for Mnesia to notice that a node has halted, and to remove it from the schema."""
 _NOT_ALONE = "not_alone"
 _ALONE = "alone"
 _LOCKED = "aborted"
-_ITSELF = list_of(call("erlang", "node"))
-_IS_BLANK = operation("=:=", tuple_of(KNOWN, TABLES_WITH_RECORDS), tuple_of(_ITSELF, EMPTY))
-_JOIN_IF_BLANK = if_true(
-    operation("andalso", IS_LOADED, _IS_BLANK),
+_ONLY_SELF = list_of(call("erlang", "node"))
+_IS_EMPTY = operation("=:=", tuple_of(KNOWN, TABLES_WITH_RECORDS), tuple_of(_ONLY_SELF, EMPTY))
+_JOIN_IF_EMPTY = if_true(
+    operation("andalso", IS_LOADED, _IS_EMPTY),
     call("ejabberd_cluster", "join", variable("Member")),
     atom(_NOT_ALONE),
 )
 _LOCK = tuple_of(atom("selfheal_cluster_join"), call("erlang", "self"))
-_JOIN_ALONE = call("global", "trans", _LOCK, fun(_JOIN_IF_BLANK), _ITSELF, integer(0))
-"""A node checks its own state and joins, in one step. It takes a lock without waiting for it: two concurrent runs must
-not both delete the node's database."""
+_JOIN_UNDER_LOCK = call("global", "trans", _LOCK, fun(_JOIN_IF_EMPTY), _ONLY_SELF, integer(0))
+"""Erlang code that joins a node only if it is empty and has no peers, in one step.
 
-# The node deletes its database and halts, so it cannot respond. ejabberd_cluster:leave of 26.07 deletes the database
-# while Mnesia runs, which refuses it, so that the node would be a member again as soon as it is started.
+It takes a lock without waiting, so that two concurrent runs cannot both delete the node's database.
+"""
+
+# The node deletes its database and halts, so it sends no reply. ejabberd_cluster:leave is not used: in 26.07 it deletes
+# the database while Mnesia runs, which fails, so the node would be a member again after a restart.
 _LEAVE = if_true(
-    operation("=/=", RUNNING, _ITSELF),
+    operation("=/=", RUNNING, _ONLY_SELF),
     block(
         call("application", "stop", atom("mnesia")),
-        call("mnesia", "delete_schema", _ITSELF),
+        call("mnesia", "delete_schema", _ONLY_SELF),
         call("erlang", "halt", integer(0)),
     ),
     atom(_ALONE),
@@ -86,13 +87,13 @@ class Joiner:
         """
         nodes = {node.name: node for node in desired}
         for number, action in enumerate(actions):
-            has_ended = await atomic(partial(self._try, action, nodes, report))
+            has_ended = await atomic(partial(self._join_and_report, action, nodes, report))
             if not has_ended:
-                not_tried = f"it was not tried, since {action.node} is still joining"
+                not_tried = f"the join was skipped because {action.node} is still joining"
                 report_problems(dict.fromkeys(actions[number + 1 :], not_tried), report)
                 return
 
-    async def _try(self, action: Action, nodes: Mapping[str, Node], report: Report) -> bool:
+    async def _join_and_report(self, action: Action, nodes: Mapping[str, Node], report: Report) -> bool:
         """Join one node and report the outcome. Return False if the node may still be joining."""
         problem: Optional[str]
         has_ended = True
@@ -107,18 +108,21 @@ class Joiner:
 
     async def _join(self, node: Node, member: Node) -> Optional[str]:
         await self._members.view(member)  # Joining a member that does not run returns ok and does nothing.
-        answer = await self._members.call(node.name, evaluation(_JOIN_ALONE, {"Member": Atom(member.name)}), _JOIN)
+        answer = await self._members.call(
+            node.name, evaluation(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
+        )
         problem = join_problem(answer)
         if problem:
             return problem
-        await until(partial(self._both_answer, node, member), _JOIN)
-        if await until(partial(self._list_each_other, node, member), _JOINED):
+        await until(partial(self._both_respond, node, member), _JOIN_TIMEOUT)
+        if await until(partial(self._list_each_other, node, member), _LISTED_TIMEOUT):
             return None
         return (
-            f"it reported that it has joined, and {_JOINED:g} s later {member.name} and it do not both list the other"
+            f"the join reported success, but after {_LISTED_TIMEOUT:g} s the node and {member.name} do not list "
+            "each other"
         )
 
-    async def _both_answer(self, one: Node, other: Node) -> bool:
+    async def _both_respond(self, one: Node, other: Node) -> bool:
         return bool(await self._views(one, other))
 
     async def _list_each_other(self, one: Node, other: Node) -> bool:
@@ -144,9 +148,14 @@ class Leaver:
         interruption takes effect between two nodes.
         """
         staying = [node for node in desired if self._members.answers(node.name)]
-        now = Observation(await self._members.views(staying, frozenset(node.name for node in staying)))
-        if now.disagreement:
-            report_problems(dict.fromkeys(actions, f"nothing was done: by now {now.disagreement}"), report)
+        current = Observation(await self._members.views(staying, frozenset(node.name for node in staying)))
+        if current.disagreement:
+            report_problems(
+                dict.fromkeys(
+                    actions, f"nothing was done, because the cluster changed after planning: {current.disagreement}"
+                ),
+                report,
+            )
             return
         reasons: dict[Action, Optional[str]] = {}
 
@@ -158,11 +167,11 @@ class Leaver:
                 await atomic(partial(call, action))
 
         async def verify() -> None:
-            report_problems(await self._problems(reasons, staying), report)
+            report_problems(await self._verify_removals(reasons, staying), report)
 
         await finished(call_each, verify)
 
-    async def _problems(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> Problems:
+    async def _verify_removals(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> Problems:
         """Verify the removals on the remaining members.
 
         :param reasons: for each call that was made, why it failed, or None.
@@ -172,9 +181,9 @@ class Leaver:
         left = frozenset(action.node for action, reason in reasons.items() if reason is None)
         await self._forget_departed(left, staying)
         removal = await watch_removal(self._members, frozenset(action.node for action in reasons), staying)
-        still_there = removal.problem(_STILL_LISTED)
+        still_listed = removal.problem(_STILL_LISTED)
         return {
-            action: "; ".join(filter(None, (reason, still_there))) if action.node in removal.listed else None
+            action: "; ".join(filter(None, (reason, still_listed))) if action.node in removal.listed else None
             for action, reason in reasons.items()
         }
 
@@ -182,7 +191,7 @@ class Leaver:
         """Make the members forget the nodes that left. Mnesia refuses until it has noticed that they halted."""
         names = frozenset(node.name for node in staying)
 
-        async def all_are_off() -> bool:
+        async def all_are_forgotten() -> bool:
             views = await self._members.views(staying, names)
             listed = [(name, node) for name, view in views.items() for node in sorted(left & view.peers)]
             for observer, node in listed:
@@ -190,7 +199,7 @@ class Leaver:
                     await self._members.call(observer, forget_call(node))
             return not listed
 
-        await until(all_are_off, _OFF)
+        await until(all_are_forgotten, _FORGET_TIMEOUT)
 
     async def _call_leave_or_forget(self, action: Action) -> Optional[str]:
         try:
@@ -207,19 +216,19 @@ class Leaver:
 def join_problem(answer: Any) -> Optional[str]:
     """Return why the node did not join, or None."""
     if answer == _NOT_ALONE:
-        return "nothing was done: by now it lists other members, has data or is loading it"
+        return "nothing was done: the node now has other members, has data, or is loading its tables"
     if answer == _LOCKED:
-        return "nothing was done: another run is joining it"
+        return "nothing was done: another run is joining the node"
     if answer == "ok":
         return None
-    return f"ejabberd_cluster:join gave {_kind_of(answer)}; ejabberd may be stopped there now"
+    return f"ejabberd_cluster:join returned {_leading_atoms(answer)}; check that ejabberd is still running on the node"
 
 
 def leave_problem(answer: Any) -> str:
     """Return why a node that responded did not leave."""
     if answer == _ALONE:
-        return "nothing was done: by now it runs without the others"
-    return f"the call to leave gave {_kind_of(answer)}"
+        return "nothing was done: the node is no longer connected to the other members"
+    return f"the call to leave returned {_leading_atoms(answer)}"
 
 
 def forget_call(node: str) -> RemoteCall:
@@ -231,10 +240,10 @@ def forget_call(node: str) -> RemoteCall:
 
 
 def forget_problem(answer: Any) -> Optional[str]:
-    return None if answer == ("atomic", "ok") else f"mnesia:del_table_copy gave {_kind_of(answer)}"
+    return None if answer == ("atomic", "ok") else f"mnesia:del_table_copy returned {_leading_atoms(answer)}"
 
 
-def _kind_of(answer: Any) -> str:
+def _leading_atoms(answer: Any) -> str:
     """Return the leading atoms of an answer for a message. Anything else could be user data."""
     words = []
     while isinstance(answer, tuple) and answer:
@@ -242,4 +251,4 @@ def _kind_of(answer: Any) -> str:
         answer = answer[1] if len(answer) > 1 else None
     words.append(answer)
     found = [str(word) for word in words[:3] if isinstance(word, Atom) and word.isprintable()]
-    return " ".join(found) or "something else than ok"
+    return " ".join(found) or "an unexpected value"

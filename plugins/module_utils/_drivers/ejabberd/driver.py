@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ejabberd driver: the members of an ejabberd cluster are those in the schema of the Mnesia that they share.
+"""The ejabberd driver. The members of an ejabberd cluster are the nodes in its shared Mnesia schema.
 
-It talks to all of them over the Erlang distribution protocol, as a hidden node. Nodes join one after the other.
+The driver connects to them as a hidden node over the Erlang distribution protocol. Nodes join one at a time.
 """
 
 from __future__ import annotations

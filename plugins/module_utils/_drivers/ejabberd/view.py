@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The question for a member's view of the cluster, and its answer (pure: terms in, view out)."""
+"""Builds the query for an ejabberd member's view of the cluster, and parses the reply. No I/O."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from ..common.beam.forms import (
     if_true,
     integer,
     length,
+    list_filter,
     operation,
-    those_of,
     tuple_of,
     variable,
 )
@@ -32,49 +32,55 @@ _NOT_RUNNING = "not_running"
 _TABLE = variable("Table")
 
 
-def _about_table(item: str) -> Form:
+def _table_info(item: str) -> Form:
     return call("mnesia", "table_info", _TABLE, atom(item))
 
 
 # Every other storage type keeps its records over a restart, also an external one such as leveldb.
-_OUTLIVES_A_START = operation("=/=", _about_table("storage_type"), atom("ram_copies"))
+_SURVIVES_RESTART = operation("=/=", _table_info("storage_type"), atom("ram_copies"))
 _LOCAL_TABLES = call("mnesia", "system_info", atom("local_tables"))
-TABLES_WITH_RECORDS = those_of(
+TABLES_WITH_RECORDS = list_filter(
     "Table",
     _LOCAL_TABLES,
     operation("=/=", _TABLE, atom("schema")),
-    _OUTLIVES_A_START,
-    operation(">", _about_table("size"), integer(0)),
+    _SURVIVES_RESTART,
+    operation(">", _table_info("size"), integer(0)),
 )
-"""The tables with records on the node's disc."""
+"""The Mnesia tables that have records on the node's disk."""
 # While a table is being loaded, it looks empty.
 IS_LOADED = operation("=:=", call("mnesia", "wait_for_tables", _LOCAL_TABLES, integer(0)), atom("ok"))
 KNOWN = call("ejabberd_cluster", "get_known_nodes")
-"""Every member, the node itself and those that are down included."""
+"""All members, including the node itself and members that are down."""
 RUNNING = call("ejabberd_cluster", "get_nodes")
-"""The members that the node is connected with, and itself."""
+"""The node itself and the members that it is connected to."""
 
-_OWNERS = call("mnesia_lib", "copy_holders", _about_table("cstruct"))
-_OUT_OF_REACH = those_of(
+_REPLICA_HOLDERS = call("mnesia_lib", "copy_holders", _table_info("cstruct"))
+_UNREADABLE_TABLES = list_filter(
     "Table",
     call("mnesia", "system_info", atom("tables")),
-    operation("=:=", _about_table("where_to_read"), atom("nowhere")),
-    operation("=/=", _about_table("ram_copies"), _OWNERS),
+    operation("=:=", _table_info("where_to_read"), atom("nowhere")),
+    operation("=/=", _table_info("ram_copies"), _REPLICA_HOLDERS),
 )
-_NOT_EVERYWHERE = those_of("Table", TABLES_WITH_RECORDS, operation("<", length(_OWNERS), length(KNOWN)))
-_RARE = for_each(_TABLE, operation("++", _OUT_OF_REACH, _NOT_EVERYWHERE), tuple_of(_TABLE, _OWNERS))
-"""The tables that some node has on its disc and that the member cannot read, such as that of a module that only one
-node has enabled yet, and its own that not every member has. How many records others have is not known."""
+_PARTLY_REPLICATED_TABLES = list_filter(
+    "Table", TABLES_WITH_RECORDS, operation("<", length(_REPLICA_HOLDERS), length(KNOWN))
+)
+_UNDER_REPLICATED_TABLES = for_each(
+    _TABLE, operation("++", _UNREADABLE_TABLES, _PARTLY_REPLICATED_TABLES), tuple_of(_TABLE, _REPLICA_HOLDERS)
+)
+"""The disk tables that are not replicated to every member, each with the nodes that hold a replica.
 
-_RUNS = call("lists", "keymember", atom("ejabberd"), integer(1), call("application", "which_applications"))
-_ANSWER = tuple_of(KNOWN, RUNNING, TABLES_WITH_RECORDS, call("init", "get_status"), _RARE)
-_VIEW_CALL = evaluation(if_true(operation("andalso", _RUNS, IS_LOADED), _ANSWER, atom(_NOT_RUNNING)), {})
-"""Asks for the members, and for the tables with records. An ejabberd that is starting or is loading its tables answers
-that it does not run."""
+These are the tables that the member cannot read (for example, of a module that only one node has enabled), and its own
+non-empty tables that some member lacks. The number of records on other nodes is unknown.
+"""
+
+_IS_RUNNING = call("lists", "keymember", atom("ejabberd"), integer(1), call("application", "which_applications"))
+_ANSWER = tuple_of(KNOWN, RUNNING, TABLES_WITH_RECORDS, call("init", "get_status"), _UNDER_REPLICATED_TABLES)
+_VIEW_CALL = evaluation(if_true(operation("andalso", _IS_RUNNING, IS_LOADED), _ANSWER, atom(_NOT_RUNNING)), {})
+"""The call that returns the members and the non-empty tables, or ``not_running`` while ejabberd is starting."""
 
 
 class EjabberdQuery(ViewQuery):
-    """The same question whoever is desired."""
+    """The query for an ejabberd member's view. It does not depend on the desired nodes."""
 
     calls = (_VIEW_CALL,)
 
@@ -82,15 +88,18 @@ class EjabberdQuery(ViewQuery):
         self.desired = desired
 
     async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
-        return view_in(connection.name, returned(answers[0]))
+        return parse_view(connection.name, returned(answers[0]))
 
 
-def view_in(observer: str, answer: Any) -> View:
-    """:raises UnreachableError: ejabberd does not run there, or the answer has an unexpected shape."""
+def parse_view(observer: str, answer: Any) -> View:
+    """Parse an ejabberd member's reply into a view.
+
+    :raises UnreachableError: ejabberd is not running on the member, or the reply is malformed.
+    """
     if answer == _NOT_RUNNING:
-        raise UnreachableError(f"ejabberd does not run on {observer}, or is starting")
+        raise UnreachableError(f"ejabberd is not running on {observer}, or is still starting")
     if not isinstance(answer, tuple) or len(answer) != 5:
-        raise UnreachableError("its answer to the query for its view is malformed")
+        raise UnreachableError("the member returned a malformed reply to the membership query")
     known, running, tables, status, rare = answer
     linked = names_in(running, "ejabberd_cluster:get_nodes") - {observer}
     peers = names_in(known, "ejabberd_cluster:get_known_nodes").union(linked) - {observer}
@@ -101,14 +110,14 @@ def view_in(observer: str, answer: Any) -> View:
         down=down,
         stopping=isinstance(status, tuple) and status[:1] == ("stopping",),
         holds=names_in(tables, "mnesia:system_info(local_tables)"),
-        rare=_rare_in(rare, down, observer),
+        rare=_parse_under_replicated(rare, down, observer),
     )
 
 
-def _rare_in(answer: Any, down: frozenset[str], observer: str) -> frozenset[tuple[str, str]]:
-    """See :class:`View`: the observer's tables, and those of which only nodes that are down have copies."""
+def _parse_under_replicated(answer: Any, down: frozenset[str], observer: str) -> frozenset[tuple[str, str]]:
+    """Return ``(node, table)`` for the under-replicated tables that the observer holds, or only down nodes hold."""
     if not isinstance(answer, list) or not all(isinstance(one, tuple) and len(one) == 2 for one in answer):
-        raise UnreachableError("its list of tables that not all have is malformed")
+        raise UnreachableError("the member returned a malformed list of table replicas")
     found: set[tuple[str, str]] = set()
     for table, owners in answer:
         names = names_in(owners, "mnesia_lib:copy_holders")

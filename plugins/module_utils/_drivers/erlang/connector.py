@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Connects nodes: many with one call on their hub, and those that first have to leave and rejoin to get all links."""
+"""Connects Erlang nodes in batches, and makes a node leave and rejoin when that is the only way to get all links."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ from ..common.polling import until
 from .fence import LEAVE, FencedOpener, needs_leave_call
 from .members import ErlangMembers
 from .mfa import Mfa
-from .pruner import ErlangPruner, by_observer
+from .pruner import ErlangPruner, group_by_observer
 from .view import MARK_REJOIN
 
 _CONNECT_NODE = ExportFun(Atom("net_kernel"), Atom("connect_node"), 1)
 
 _PEERS, _LEFT = variable("Peers"), variable("Left")
-_LEAVE_AND_COME_BACK = block(
+_LEAVE_AND_RECONNECT = block(
     MARK_REJOIN,
     match(_PEERS, call("erlang", "nodes")),
     match(_LEFT, LEAVE),
@@ -43,14 +43,17 @@ _LEAVE_AND_COME_BACK = block(
     ),
     _LEFT,
 )
-"""Drops all links of a member, and later reconnects it to a former peer in case the run was killed or the member
-left only after the run. That changes nothing if the member is linked by then. It returns what ``LEAVE`` returns."""
-_NET_SETUP = 8.0
+"""Erlang code that drops all links of a member and schedules a reconnect to a former peer.
+
+The reconnect covers a run that was killed, or a member that left only after the run ended. It has no effect if the
+member is linked by then. The code returns the value of ``LEAVE``.
+"""
+_CONNECT_TIMEOUT = 8.0
 """Seconds: connect_node to a host that drops packets blocks for net_setuptime, which is 7 by default."""
-_ALONE = 5.0
+_LEAVE_TIMEOUT = 5.0
 """Seconds within which all desired nodes have to drop a node that left."""
-_COMES_BACK = 15.0
-"""Seconds after which a node that left reconnects itself. Until then, other nodes can leave and all be connected."""
+_RECONNECT_DELAY = 15.0
+"""Seconds after which a node that left reconnects by itself. This leaves time to rejoin other nodes first."""
 
 
 class ErlangConnector:
@@ -69,7 +72,7 @@ class ErlangConnector:
         problems: dict[Action, Optional[str]] = {}
 
         async def leave(action: Action) -> None:
-            problems[action] = await self._leave_first(action.node, desired)
+            problems[action] = await self._leave_if_links_missing(action.node, desired)
 
         async def prepare() -> None:
             refused = {a: unfenced.get(a.node) or unfenced.get(str(a.observer)) for a in actions}
@@ -94,12 +97,12 @@ class ErlangConnector:
 
     async def _connect_all(self, actions: Sequence[Action]) -> Problems:
         outcomes = await asyncio.gather(
-            *(self._connect_from(observer, todo) for observer, todo in by_observer(actions))
+            *(self._connect_from(observer, batch) for observer, batch in group_by_observer(actions))
         )
         return {action: problem for outcome in outcomes for action, problem in outcome.items()}
 
     async def _unfence(self, names: Collection[str]) -> Mapping[str, Optional[str]]:
-        """Unfence the fenced nodes among ``names``, and return the problem of each, or None."""
+        """Unfence the fenced nodes among ``names``, and return an error message or None for each."""
         fencing = self._members.fencing
         if not fencing:
             return {}
@@ -112,39 +115,41 @@ class ErlangConnector:
         except (UnreachableError, BadRpc) as error:
             return error.reason
         if answer != "true":
-            return "it has the cookie of a fence and has lost its own: restart it"
+            return "the node is fenced and its original cookie is lost: restart the node"
         fencing.fenced.discard(name)
         return None
 
-    async def _leave_first(self, name: str, desired: Sequence[Node]) -> Optional[str]:
+    async def _leave_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
         """Make a node leave if it still lacks links. The previous rejoin may have been enough."""
         names = frozenset(node.name for node in desired)
         views = await self._members.views(desired, names)
         if name not in missing_inside_islands(views, names):
             return None
         self._members.mesh.rejoined.add(name)
-        bindings = {"Milliseconds": int(_COMES_BACK * 1000), "Connect": _CONNECT_NODE}
+        bindings = {"Milliseconds": int(_RECONNECT_DELAY * 1000), "Connect": _CONNECT_NODE}
         try:
-            answer = await self._members.call(name, evaluation(_LEAVE_AND_COME_BACK, bindings))
+            answer = await self._members.call(name, evaluation(_LEAVE_AND_RECONNECT, bindings))
         except (UnreachableError, BadRpc) as error:
             return error.reason
         problem = await self._pruner.leave(name) if needs_leave_call(answer) else None
         if problem:
             return problem
-        await until(partial(self._is_out, name, desired, names), _ALONE)
+        await until(partial(self._is_dropped_by_all, name, desired, names), _LEAVE_TIMEOUT)
         return None
 
-    async def _is_out(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:
+    async def _is_dropped_by_all(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:
         views = await self._members.views(desired, names)
         return not any(name in view.peers for view in views.values())
 
     async def _connect_from(self, observer: str, actions: Sequence[Action]) -> Problems:
-        """Connect the nodes that we can reach in one call. Each other node gets its own call, as it may fail slowly."""
+        """Connect reachable nodes in one call, and each unreachable node in its own call, since it may fail slowly."""
         if self._connect:
             return await self._connect_each(observer, actions)
-        near = [action for action in actions if self._members.answers(action.node)]
-        far = [action for action in actions if not self._members.answers(action.node)]
-        found = await asyncio.gather(self._connect_batch(observer, near), self._connect_each(observer, far))
+        reachable = [action for action in actions if self._members.answers(action.node)]
+        unreachable = [action for action in actions if not self._members.answers(action.node)]
+        found = await asyncio.gather(
+            self._connect_batch(observer, reachable), self._connect_each(observer, unreachable)
+        )
         return {**found[0], **found[1]}
 
     async def _connect_batch(self, observer: str, actions: Sequence[Action]) -> Problems:
@@ -152,14 +157,14 @@ class ErlangConnector:
             return {}
         call = RemoteCall("lists", "map", [_CONNECT_NODE, [Atom(action.node) for action in actions]])
         try:
-            answers = await self._members.call(observer, call, _NET_SETUP)
+            answers = await self._members.call(observer, call, _CONNECT_TIMEOUT)
         except (UnreachableError, BadRpc) as error:
             return dict.fromkeys(actions, error.reason)
         if not isinstance(answers, list) or len(answers) != len(actions):
             return dict.fromkeys(
                 actions, f"{observer} answered {call.text} with something other than a list of results"
             )
-        return {action: self._problem(answer, observer, action.node) for action, answer in zip(actions, answers)}
+        return {action: self._connect_error(answer, observer, action.node) for action, answer in zip(actions, answers)}
 
     async def _connect_each(self, observer: str, actions: Sequence[Action]) -> Problems:
         results = await asyncio.gather(*(self._connect_one(observer, action.node) for action in actions))
@@ -168,13 +173,13 @@ class ErlangConnector:
     async def _connect_one(self, observer: str, name: str) -> Optional[str]:
         call = self._connect.call(name) if self._connect else RemoteCall("net_kernel", "connect_node", [Atom(name)])
         try:
-            return self._problem(await self._members.call(observer, call, _NET_SETUP), observer, name)
+            return self._connect_error(await self._members.call(observer, call, _CONNECT_TIMEOUT), observer, name)
         except UnreachableError as error:
             return error.reason
         except BadRpc as error:
             return self._connect.problem(observer, call, error) if self._connect else error.reason
 
-    def _problem(self, answer: Any, observer: str, name: str) -> Optional[str]:
+    def _connect_error(self, answer: Any, observer: str, name: str) -> Optional[str]:
         """Return why a connect failed, or None, given its return value.
 
         As in libcluster, the value is true, false or ignored. A user's function may also return ok, or a tuple that
@@ -186,8 +191,8 @@ class ErlangConnector:
             return f"{observer} is not part of a distributed system"
         if answer != "false":
             return "the connect function returned neither true nor ok"
-        # Members only return false. The error that we got for the node usually has the same cause.
-        known = self._members.unreachable_reason(name)
-        if known:
-            return f"{observer} could not reach it, and from here: {known}"
-        return f"{observer} could not reach it, or one of the two refused the other (another cookie, say)"
+        # connect_node returns only false. Our own error for the node usually has the same cause.
+        own_error = self._members.unreachable_reason(name)
+        if own_error:
+            return f"{observer} could not reach it, and the driver's own attempt failed with: {own_error}"
+        return f"{observer} could not reach it, or the connection was rejected (for example, the cookies differ)"

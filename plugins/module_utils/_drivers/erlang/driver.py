@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Erlang driver, which connects to all members as a hidden node over the distribution protocol.
 
-The safe way to prune and to heal depends on the members' own settings. Each way was tried on real clusters.
+The safe way to prune and to heal depends on the members' kernel settings, so the rules are chosen after observing.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from ..base import Report
 from ..common.beam.driver import BEAM, BeamDriver, check_nodes, check_source
 from .connector import ErlangConnector
 from .members import ErlangMembers
-from .mfa import own_mfa
+from .mfa import parse_mfa
 from .pruner import ErlangPruner
 
 OPTIONS = DriverOptions(
@@ -43,28 +43,28 @@ OPTIONS = DriverOptions(
 
 class ErlangDriver(BeamDriver):
     def __init__(self, topology: Topology) -> None:
-        own = {option: own_mfa(option, getattr(topology, option)) for option in CALLS}
-        self._by_link = frozenset(option for option, function in own.items() if function is None)
-        members = ErlangMembers(topology, own["list_nodes"])
+        custom = {option: parse_mfa(option, getattr(topology, option)) for option in CALLS}
+        self._by_link = frozenset(option for option, function in custom.items() if function is None)
+        members = ErlangMembers(topology, custom["list_nodes"])
         super().__init__(members)
         self._mesh = members.mesh
         self._fences = members.fencing is not None
-        self._pruner = ErlangPruner(members, own["disconnect"])
-        self._connector = ErlangConnector(members, self._pruner, own["connect"])
+        self._pruner = ErlangPruner(members, custom["disconnect"])
+        self._connector = ErlangConnector(members, self._pruner, custom["connect"])
 
     @property
     def rules(self) -> Rules:
-        """The rules for the mesh as last observed. A user's own function is unknown, so it gets the cautious rules."""
+        """The rules for the mesh as last observed. Custom functions get the cautious rules."""
         disconnects = "disconnect" in self._by_link
-        return self._kind(
+        return self._rules_class(
             reversible=disconnects,
             leaves_itself=(self._mesh.exclusive or self._fences) and disconnects,
             by_link=self._by_link,
         )
 
     @property
-    def _kind(self) -> type[Rules]:
-        # Members that connect nobody by themselves would give up the links that they have for those that they lack.
+    def _rules_class(self) -> type[Rules]:
+        # Members that do not connect automatically would lose their existing links in a rejoin, so link them in pairs.
         if not self._mesh.global_mesh or self._mesh.by_hand or "connect" not in self._by_link:
             return Pairwise
         return Exclusive if self._mesh.exclusive else Transitive

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeping a pruned node out (fencing), and letting it in again.
+"""Fencing: keeps a pruned Erlang node out of the cluster until it is desired again.
 
 A node whose own code reconnects it is back within a second. A fenced node changes its cookie before it leaves, so that
 neither side accepts the other's connections. The new cookie is derived from the cluster's cookie and the node's name:
@@ -33,62 +33,62 @@ from ..common.beam.forms import (
     for_each,
     if_true,
     integer,
+    list_filter,
     list_of,
     match,
     operation,
-    those_of,
+    try_catch,
     tuple_of,
-    unless_it_fails,
     variable,
 )
 from ..common.beam.opener import Opener
 
-_PURPOSE = b"selfheal.cluster fence of "
+_HMAC_PREFIX = b"selfheal.cluster fence of "
 _NOT_FENCED = "not_fenced"
 _MUST_LEAVE = "must_leave"
 
 _ALL, _NEW, _NODE, _OLD, _BEFORE, _OTHERS = (
     variable(name) for name in ("All", "New", "Node", "Old", "Before", "Others")
 )
-_ITSELF = call("erlang", "node")
+_SELF = call("erlang", "node")
 _KEY = atom("selfheal_cluster_fence")
 _SAVED = call("persistent_term", "get", _KEY, EMPTY)
 _COOKIE = call("erlang", "get_cookie", _NODE)
-# nodes(known) lists nonode@nohost, the node's name before it had one, for ever; no cookie can be set for it.
+# nodes(known) always includes nonode@nohost, the name before distribution started. It cannot have a cookie.
 _KNOWN = operation("++", variable("Members"), call("erlang", "nodes", atom("known")))
-_EVERYONE = operation("--", call("lists", "usort", _KNOWN), list_of(atom("nonode@nohost"), _ITSELF))
-_RESTORE = block(
+_ALL_PEERS = operation("--", call("lists", "usort", _KNOWN), list_of(atom("nonode@nohost"), _SELF))
+_RESTORE_COOKIES = block(
     for_each(tuple_of(_NODE, _OLD), _SAVED, call("erlang", "set_cookie", _NODE, _OLD)),
     call("persistent_term", "erase", _KEY),
 )
-_STILL_OTHER = those_of("Node", _ALL, operation("=/=", _COOKIE, _NEW))
+_PEERS_WITH_OLD_COOKIE = list_filter("Node", _ALL, operation("=/=", _COOKIE, _NEW))
 LEAVE = if_true(
     call("erlang", "function_exported", atom("global"), atom("disconnect"), integer(0)),
     call("global", "disconnect"),
     atom(_MUST_LEAVE),
 )
-"""The form with which a member drops all its links, see :func:`needs_leave_call`."""
-_CHANGE = block(
+"""Erlang code that makes a member drop all its links; see :func:`needs_leave_call`."""
+_CHANGE_COOKIES_AND_LEAVE = block(
     match(
         _BEFORE,
         if_true(
             operation("=:=", _SAVED, EMPTY),
-            list_of(tuple_of(_ITSELF, call("erlang", "get_cookie"))),
+            list_of(tuple_of(_SELF, call("erlang", "get_cookie"))),
             _SAVED,
         ),
     ),
     call("persistent_term", "put", _KEY, _BEFORE),
-    call("erlang", "set_cookie", _ITSELF, _NEW),
+    call("erlang", "set_cookie", _SELF, _NEW),
     # A node uses its own cookie for every other node for which no other cookie was set.
-    match(_ALL, _EVERYONE),
-    match(_OTHERS, for_each(_NODE, _STILL_OTHER, tuple_of(_NODE, _COOKIE))),
+    match(_ALL, _ALL_PEERS),
+    match(_OTHERS, for_each(_NODE, _PEERS_WITH_OLD_COOKIE, tuple_of(_NODE, _COOKIE))),
     call("persistent_term", "put", _KEY, operation("++", _OTHERS, _BEFORE)),
     for_each(tuple_of(_NODE, _OLD), _OTHERS, call("erlang", "set_cookie", _NODE, _NEW)),
-    match(EMPTY, _STILL_OTHER),
+    match(EMPTY, _PEERS_WITH_OLD_COOKIE),
     LEAVE,
 )
-_FENCE = unless_it_fails(_CHANGE, block(_RESTORE, atom(_NOT_FENCED)))
-_UNFENCE = block(_RESTORE, operation("=/=", call("erlang", "get_cookie"), _NEW))
+_FENCE = try_catch(_CHANGE_COOKIES_AND_LEAVE, block(_RESTORE_COOKIES, atom(_NOT_FENCED)))
+_UNFENCE = block(_RESTORE_COOKIES, operation("=/=", call("erlang", "get_cookie"), _NEW))
 
 
 def needs_leave_call(answer: Any) -> bool:
@@ -107,7 +107,7 @@ class Fence:
 
     def cookie_of(self, name: str) -> str:
         """Return the cookie of a fenced node: HMAC-SHA-256 (RFC 2104) in hexadecimal."""
-        return hmac.new(self._cookie, _PURPOSE + name.encode(), hashlib.sha256).hexdigest()
+        return hmac.new(self._cookie, _HMAC_PREFIX + name.encode(), hashlib.sha256).hexdigest()
 
     def leave_call(self, name: str, members: Sequence[str]) -> RemoteCall:
         """Build the call in which a node changes its cookies for all other nodes and then drops all its links.
@@ -120,7 +120,11 @@ class Fence:
 
     @staticmethod
     def leave_problem(answer: Any) -> Optional[str]:
-        return "its cookies could not all be changed, so that nothing was done" if answer == _NOT_FENCED else None
+        return (
+            "the node's cookies could not all be changed, so it was neither fenced nor disconnected"
+            if answer == _NOT_FENCED
+            else None
+        )
 
     def unfence_call(self, name: str) -> RemoteCall:
         """Build the call in which a node restores its cookies. It returns true if they are restored, now or earlier."""

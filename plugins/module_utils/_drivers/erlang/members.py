@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the views of a mesh, in which the links are the membership."""
+"""Reads the views of an Erlang mesh, where a node is a member if it is linked to the others."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from ..common.beam.opener import Opener
 from ..common.beam.query import ViewQuery, returned
 from .fence import FencedOpener
 from .mfa import Mfa
-from .table_probe import table_call, table_in
+from .table_probe import parse_table, table_call
 from .view import MemberState, StateQuery, view_of
 
 _SERVER_TIMEOUT = 2.0
@@ -32,7 +32,7 @@ does not count as unresponsive."""
 
 @dataclass
 class Mesh:
-    """What the views so far show about the mesh. A flag is set as soon as one member has it, see :class:`MemberState`.
+    """The mesh's settings as observed so far. A flag is set if any member has it; see :class:`MemberState`.
 
     ``rejoined``: the nodes that this run made leave and rejoin.
     """
@@ -44,9 +44,9 @@ class Mesh:
 
 
 class ErlangMembers(BeamMembers):
-    """The members of a mesh. ``fencing`` is None unless the policy fences.
+    """The members of an Erlang mesh. ``fencing`` is None unless ``policy.fence`` is set.
 
-    :param list_nodes: the user's own function for listing peers, if any.
+    :param list_nodes: the custom function that lists peers, if any.
     """
 
     def __init__(self, topology: Topology, list_nodes: Optional[Mfa]) -> None:
@@ -57,7 +57,7 @@ class ErlangMembers(BeamMembers):
 
 
 class _MeshQuery(ViewQuery):
-    """The query for a member's state, and for its peers: its links, or what the user's function returns."""
+    """The query for a member's state and peers. The peers are its links, or the result of a custom ``list_nodes``."""
 
     def __init__(
         self, mesh: Mesh, config: Mapping[str, Any], list_nodes: Optional[Mfa], desired: frozenset[str]
@@ -102,4 +102,4 @@ class _MeshQuery(ViewQuery):
         if not state.may_have_table:
             return None
         (answer,) = await connection.call_all([table_call(self._server_timeout)], self._timeout)
-        return table_in(returned(answer))
+        return parse_table(returned(answer))

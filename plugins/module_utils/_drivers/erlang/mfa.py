@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``[module, function, args]``, from YAML to Erlang terms."""
+"""Converts an option of the form ``[module, function, args]`` (an MFA) from YAML to Erlang terms."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ..._model.errors import OptionError
 
 @dataclass(frozen=True)
 class Mfa:
-    """:param option: the option that it is the value of, for messages."""
+    """A custom Erlang function with its leading arguments. ``option`` names the option that set it, for messages."""
 
     option: str
     module: str
@@ -24,26 +24,26 @@ class Mfa:
     args: tuple[Any, ...]
 
     def call(self, *nodes: str) -> RemoteCall:
-        """The call with the nodes' names, as atoms, after its own arguments."""
+        """Build the remote call, appending the node names as atoms to the configured arguments."""
         return RemoteCall(self.module, self.function, [*self.args, *(Atom(node) for node in nodes)])
 
     def problem(self, observer: str, call: RemoteCall, error: BadRpc) -> str:
-        """Why a call of this function failed."""
+        """Return the error message for a failed call of this function."""
         if error.missing == call.text:
             return f"{observer} has no function {call.text} (topology option `{self.option}`)"
         return error.reason
 
 
-def own_mfa(option: str, value: Optional[Sequence[Any]]) -> Optional[Mfa]:
-    """The user's own function, or None where the option is not set.
+def parse_mfa(option: str, value: Optional[Sequence[Any]]) -> Optional[Mfa]:
+    """Parse the custom function in an option, or return None if the option is not set.
 
-    :raises OptionError: it is not an MFA, or an argument is not an Erlang term that YAML can express.
+    :raises OptionError: the value is not ``[module, function, args]``, or an argument cannot be converted.
     """
     if value is None:
         return None
     if not _is_mfa(value):
         raise OptionError(option, f"{value!r} is not [module, function, [args]]")
-    args = tuple(_term(f"{option}[2][{index}]", arg) for index, arg in enumerate(value[2]))
+    args = tuple(_to_term(f"{option}[2][{index}]", arg) for index, arg in enumerate(value[2]))
     mfa = Mfa(option, value[0], value[1], args)
     try:
         mfa.call()
@@ -60,7 +60,7 @@ def _is_mfa(value: Sequence[Any]) -> bool:
     )
 
 
-def _term(option: str, value: Any) -> Any:
+def _to_term(option: str, value: Any) -> Any:
     if isinstance(value, bool):
         return Atom("true" if value else "false")
     if isinstance(value, str):
@@ -68,7 +68,7 @@ def _term(option: str, value: Any) -> Any:
     if isinstance(value, (int, float)):
         return value
     if isinstance(value, (list, tuple)):
-        return [_term(f"{option}[{index}]", item) for index, item in enumerate(value)]
+        return [_to_term(f"{option}[{index}]", item) for index, item in enumerate(value)]
     if isinstance(value, dict) and len(value) == 1:
         ((kind, inner),) = value.items()
         if kind == "binary" and isinstance(inner, str):
@@ -77,5 +77,6 @@ def _term(option: str, value: Any) -> Any:
             return charlist(inner)
     raise OptionError(
         option,
-        f"{value!r} is neither a string (an atom), a number, a list, {{binary: text}} nor {{charlist: text}}",
+        f"{value!r} cannot be converted to an Erlang term: use a string (an atom), a number, a list, "
+        f"{{binary: text}} or {{charlist: text}}",
     )

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pruning in ways that cost no other link.
+"""Removes nodes from an Erlang mesh without breaking links between the other members.
 
-With ``prevent_overlapping_partitions`` (the default since OTP 25) a disconnect on one member makes all members drop the
-node and usually isolates the caller too; on all members at once it shatters the cluster. What worked in every trial:
-wait until ``global`` is steady, then call ``global:disconnect()`` on the leaving node, once. Without that setting,
-disconnecting on every member is clean.
+With ``prevent_overlapping_partitions`` (the default since OTP 25), a disconnect on one member makes all members drop
+the node and usually isolates the caller too. A disconnect on all members at once splits the whole cluster. The safe way
+is to wait until ``global`` has synchronised, then call ``global:disconnect()`` once on the leaving node. Without that
+setting, disconnecting on every member is safe.
 """
 
 from __future__ import annotations
@@ -24,20 +24,20 @@ from ..._model.nodes import Node
 from ..._model.plan import Action
 from ..base import Problems, Report, report_problems
 from ..common.atomic import atomic
-from ..common.beam.members import STAYS_OUT, watch_removal
+from ..common.beam.members import WATCH_SECONDS, watch_removal
 from ..common.polling import until
 from .fence import FencedOpener, needs_leave_call
 from .members import ErlangMembers
 from .mfa import Mfa
 
-_STEADY = 10.0
-"""Seconds for a mesh to become steady; after that the prune is given up."""
-_ALONE = 5.0
+_SYNC_TIMEOUT = 10.0
+"""Seconds to wait for ``global`` to synchronise on all members before the prune is abandoned."""
+_DISCONNECT_TIMEOUT = 5.0
 """Seconds within which a node that drops its links one by one has to drop all of them."""
-_STAYS_FENCED = 10.0
-"""Seconds for which a fenced node has to stay out: one that is not fenced was back within 0.9."""
-_TRIES = 3
-_BACK = "it is linked again: something inside it connects it"
+_FENCE_WATCH_SECONDS = 10.0
+"""Seconds to watch that a fenced node stays out. An unfenced node that reconnects itself takes under a second."""
+_MAX_ATTEMPTS = 3
+_RECONNECTED = "it reconnected by itself: stop the code on the node that reconnects it, or set policy.fence"
 
 _LEAVE = RemoteCall("global", "disconnect", [])
 _NODES = RemoteCall("erlang", "nodes", [])
@@ -60,34 +60,39 @@ class ErlangPruner:
             overlapping partitions. Otherwise its observers drop it.
         """
         staying = [node for node in desired if self._members.answers(node.name)]
-        waits = self._members.mesh.exclusive and leave
-        left = actions
-        for _try in range(_TRIES):
-            everyone = [*staying, *(Node(name) for name in sorted({action.node for action in left}))]
-            if waits and not await until(partial(self._is_steady, everyone), _STEADY):
-                not_steady = f"the mesh was not steady within {_STEADY:g} s, so nothing was disconnected"
-                report_problems(dict.fromkeys(left, not_steady), report)
+        needs_sync = self._members.mesh.exclusive and leave
+        pending = actions
+        for _attempt in range(_MAX_ATTEMPTS):
+            all_nodes = [*staying, *(Node(name) for name in sorted({action.node for action in pending}))]
+            if needs_sync and not await until(partial(self._is_synchronised, all_nodes), _SYNC_TIMEOUT):
+                not_synchronised = (
+                    f"`global` did not synchronise on all members within {_SYNC_TIMEOUT:g} s, so nothing was "
+                    "disconnected"
+                )
+                report_problems(dict.fromkeys(pending, not_synchronised), report)
                 return
-            left = await atomic(partial(self._try, left, staying, leave, report))
-            if not left:
+            pending = await atomic(partial(self._attempt_prune, pending, staying, leave, report))
+            if not pending:
                 return
 
-    async def _try(
+    async def _attempt_prune(
         self, actions: Sequence[Action], staying: Sequence[Node], leave: bool, report: Report
     ) -> Sequence[Action]:
-        """Make one attempt, and return the actions to retry."""
-        going = sorted({action.node for action in actions})
-        reasons = await (self._leave_all(going, staying) if leave else self._drop(actions))
-        stays_out = _STAYS_FENCED if self._members.fencing else STAYS_OUT
-        removal = await watch_removal(self._members, frozenset(going), staying, stays_out)
+        """Make one attempt to prune the nodes, and return the actions to retry."""
+        leaving = sorted({action.node for action in actions})
+        reasons = await (self._leave_all(leaving, staying) if leave else self._drop(actions))
+        watch_seconds = _FENCE_WATCH_SECONDS if self._members.fencing else WATCH_SECONDS
+        removal = await watch_removal(self._members, frozenset(leaving), staying, watch_seconds)
         problems: Problems = {
-            action: (reasons.get(action.node) or removal.problem(_BACK)) if action.node in removal.listed else None
+            action: (reasons.get(action.node) or removal.problem(_RECONNECTED))
+            if action.node in removal.listed
+            else None
             for action in actions
         }
         report_problems(problems, report)
-        left = [action for action in actions if problems[action]]
-        refused = not leave and all(reasons.get(action.node) for action in left)
-        return left if removal.answered and not refused else ()
+        pending = [action for action in actions if problems[action]]
+        refused = not leave and all(reasons.get(action.node) for action in pending)
+        return pending if removal.answered and not refused else ()
 
     async def _leave_all(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, Optional[str]]:
         members = [node.name for node in staying]
@@ -109,7 +114,7 @@ class ErlangPruner:
         return await self.leave(name) if needs_leave_call(answer) else problem
 
     async def leave(self, name: str) -> Optional[str]:
-        """Make a node drop all its links at once, and return the problem, or None."""
+        """Make a node drop all its links at once. Return an error message, or None on success."""
         try:
             await self._members.call(name, _LEAVE)
         except UnreachableError as error:
@@ -121,13 +126,13 @@ class ErlangPruner:
         return None
 
     async def _leave_with_global_suspended(self, name: str) -> Optional[str]:
-        """Make a node leave before OTP 25.1, which has no ``global:disconnect/0``."""
+        """Make a node leave by suspending ``global``. OTP before 25.1 has no ``global:disconnect/0``."""
         try:
             try:
                 await self._members.call(name, _SUSPEND)
                 peers = await self._members.call(name, _NODES)
                 await self._members.call(name, RemoteCall("lists", "foreach", [_DISCONNECT_NODE, peers]))
-                await until(partial(self._is_alone, name), _ALONE)
+                await until(partial(self._is_alone, name), _DISCONNECT_TIMEOUT)
             finally:
                 await self._members.call(name, _RESUME)
         except (UnreachableError, BadRpc) as error:
@@ -139,7 +144,9 @@ class ErlangPruner:
 
     async def _drop(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         """Make the observers drop the nodes, and return the failures by node. Only the views prove success."""
-        found = await asyncio.gather(*(self._drop_on(observer, todo) for observer, todo in by_observer(actions)))
+        found = await asyncio.gather(
+            *(self._drop_on(observer, batch) for observer, batch in group_by_observer(actions))
+        )
         return {name: reason for reasons in found for name, reason in reasons.items() if reason}
 
     async def _drop_on(self, observer: str, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
@@ -159,13 +166,13 @@ class ErlangPruner:
             return self._disconnect.problem(observer, call, error) if self._disconnect else error.reason
         return None
 
-    async def _is_steady(self, nodes: Sequence[Node]) -> bool:
+    async def _is_synchronised(self, nodes: Sequence[Node]) -> bool:
         """Return True if ``global`` on every member has synchronised with all listed peers."""
         names = frozenset(node.name for node in nodes)
         return not missing_inside_islands(await self._members.views(nodes, names), names)
 
 
-def by_observer(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:
+def group_by_observer(actions: Sequence[Action]) -> Iterable[tuple[str, list[Action]]]:
     """Group actions by the member on which they are called."""
     groups: dict[str, list[Action]] = {}
     for action in actions:

@@ -25,8 +25,8 @@ from ..common.beam.forms import (
     integer,
     list_of,
     operation,
+    try_catch,
     tuple_of,
-    unless_it_fails,
     variable,
 )
 from ..common.beam.table_systems import MNESIA, RABBITMQ
@@ -39,7 +39,7 @@ _NONE = "false"
 # A loaded application is enough: it stays loaded when it is stopped.
 _RABBITMQ = call("application", "get_key", atom("rabbit"), atom("vsn"))
 # The table that mnesia:system_info(db_nodes) reads. It exists as long as Mnesia runs.
-_SETTINGS = atom("mnesia_gvar")
+_MNESIA_SETTINGS = atom("mnesia_gvar")
 MAY_HAVE_TABLE = operation(
     "or",
     *(
@@ -47,23 +47,25 @@ MAY_HAVE_TABLE = operation(
         for module in ("rabbit", "mnesia")
     ),
 )
-"""The cheap test in the view query: once an application has been started, its module stays loaded."""
+"""A cheap test for RabbitMQ or Mnesia on a member. Once an application has started, its module stays loaded."""
 
 _MONITOR = atom("rabbit_node_monitor")
-_ASK_MONITOR = call("gen_server", "call", _MONITOR, atom("partitions"), variable("Milliseconds"))
-# From 4.3 on, RabbitMQ keeps its table in Khepri alone: it has no partitions to tell of, and no such question.
+_QUERY_MONITOR = call("gen_server", "call", _MONITOR, atom("partitions"), variable("Milliseconds"))
+# RabbitMQ 4.3 and later use only Khepri, and have no function that reports partitions.
 _HAS_PARTITIONS = call("erlang", "function_exported", _MONITOR, atom("partitions"), integer(0))
-_ASKED_UNLESS_STOPPED = if_true(
+_QUERY_MONITOR_IF_RUNNING = if_true(
     operation("=:=", call("erlang", "whereis", _MONITOR), _UNDEFINED),
     EMPTY,
-    unless_it_fails(_ASK_MONITOR, atom(_UNKNOWN)),
+    try_catch(_QUERY_MONITOR, atom(_UNKNOWN)),
 )
-_PARTITIONS = if_true(_HAS_PARTITIONS, _ASKED_UNLESS_STOPPED, EMPTY)
-_COPIES = (call("ets", "lookup", _SETTINGS, tuple_of(atom("schema"), atom(of))) for of in ("disc_copies", "ram_copies"))
+_PARTITIONS = if_true(_HAS_PARTITIONS, _QUERY_MONITOR_IF_RUNNING, EMPTY)
+_COPIES = (
+    call("ets", "lookup", _MNESIA_SETTINGS, tuple_of(atom("schema"), atom(of))) for of in ("disc_copies", "ram_copies")
+)
 _NODES = for_each(tuple_of(variable("_"), variable("Nodes")), operation("++", *_COPIES), variable("Nodes"))
 _OTHERS = operation("--", call("lists", "append", _NODES), list_of(call("erlang", "node")))
 _MNESIA = if_true(operation("=:=", _OTHERS, EMPTY), atom(_NONE), atom(_SHARED))
-_TABLE = if_true(operation("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, unless_it_fails(_MNESIA, atom(_NONE)))
+_TABLE = if_true(operation("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, atom(_NONE)))
 
 
 def table_call(timeout: float) -> RemoteCall:
@@ -74,7 +76,7 @@ def table_call(timeout: float) -> RemoteCall:
     return evaluation(_TABLE, {"Milliseconds": int(timeout * 1000)})
 
 
-def table_in(answer: Any) -> Optional[TableReport]:
+def parse_table(answer: Any) -> Optional[TableReport]:
     """Parse the answer to :func:`table_call`.
 
     :raises UnreachableError: the answer is malformed.

@@ -35,17 +35,17 @@ _LONG_AGO = 10**9
 _NOW = call("erlang", "monotonic_time", atom("second"))
 _MARK = atom("selfheal_cluster_rejoined")
 MARK_REJOIN = call("persistent_term", "put", _MARK, _NOW)
-"""The form with which a member records that it is about to leave and rejoin. A restart discards the mark."""
+"""Erlang code with which a member records that it is about to leave and rejoin. A restart discards the mark."""
 
 _DESIRED, _VISIBLE, _MISSING = (variable(name) for name in ("Desired", "Visible", "Missing"))
 _COMPARE = (
     match(_VISIBLE, call("erlang", "nodes", atom("visible"))),
     match(_MISSING, operation("--", _DESIRED, _VISIBLE)),
 )
-_NONE_IS_EXTRA = operation("=:=", length(_VISIBLE), operation("-", length(_DESIRED), length(_MISSING)))
+_NO_EXTRA_PEERS = operation("=:=", length(_VISIBLE), operation("-", length(_DESIRED), length(_MISSING)))
 _STATE = (
     _MISSING,
-    if_true(_NONE_IS_EXTRA, EMPTY, operation("--", _VISIBLE, _DESIRED)),
+    if_true(_NO_EXTRA_PEERS, EMPTY, operation("--", _VISIBLE, _DESIRED)),
     call("erlang", "nodes", atom("hidden")),
     call("init", "get_status"),
     if_true(operation("=:=", _VISIBLE, EMPTY), call("init", "get_argument", atom("hidden")), atom("error")),
@@ -58,14 +58,14 @@ _SYNCED = call("gen_server", "call", atom("global_name_server"), atom("get_synce
 
 
 class StateQuery:
-    """One expression that a member evaluates.
+    """The Erlang expression that a member evaluates to report its links and kernel settings.
 
     The member compares its view with the desired names itself and returns only the difference: in a healthy cluster of
     n members that is n short answers instead of n times n names. ``without_global`` is for a member whose ``global``
     does not answer; it counts as synchronised with no peer.
 
     :param global_timeout: seconds for ``global`` to answer.
-    :param mesh_only: do not ask for a member table.
+    :param mesh_only: do not check for a member table.
     """
 
     def __init__(self, desired: Collection[str], global_timeout: float, mesh_only: bool = False) -> None:
@@ -86,14 +86,14 @@ class StateQuery:
         :raises UnreachableError: the answer is malformed.
         """
         if not isinstance(answer, tuple) or len(answer) != len(_STATE) + 2:
-            raise UnreachableError("its answer to the query for its view is malformed")
-        missing, extra, hidden, status, hidden_flag, *kernel, rejoined_ago, tabled, unsynced = answer
-        prevents, connects_all, connects_itself = kernel
+            raise UnreachableError("the member returned a malformed reply to the membership query")
+        missing, extra, hidden, status, hidden_flag, *kernel, rejoined_ago, has_table, unsynced = answer
+        prevent_overlapping, connect_all, auto_connect = kernel
         peers = self.desired - names_in(missing, "nodes(visible)")
         if extra:
             peers |= names_in(extra, "nodes(visible)")
         is_hidden = isinstance(hidden_flag, tuple) and hidden_flag[:1] == ("ok",)
-        global_mesh = connects_all != ("ok", "false") and not is_hidden
+        global_mesh = connect_all != ("ok", "false") and not is_hidden
         return MemberState(
             visible=peers,
             # The same object where possible: with thousands of members these sets take most of the memory.
@@ -102,18 +102,23 @@ class StateQuery:
             stopping=isinstance(status, tuple) and status[:1] == ("stopping",),
             is_hidden=is_hidden,
             global_mesh=global_mesh,
-            exclusive=global_mesh and prevents == ("ok", "true"),
-            by_hand=connects_itself in (("ok", "once"), ("ok", "never")),
+            exclusive=global_mesh and prevent_overlapping == ("ok", "true"),
+            by_hand=auto_connect in (("ok", "once"), ("ok", "never")),
             rejoined=isinstance(rejoined_ago, int) and rejoined_ago < REJOINED_LATELY,
-            may_have_table=tabled == "true",
+            may_have_table=has_table == "true",
         )
 
 
 class MemberState(NamedTuple):
-    """One member's answer. ``global_mesh``: it links itself to all nodes that its peers are linked to. ``exclusive``:
-    it also prevents overlapping partitions. ``by_hand``: a link that was lost, or any, is only made if somebody asks
-    for it. ``synced``: the visible peers with which its ``global`` has synchronised.
-    ``rejoined``: a run made it leave and rejoin lately. ``may_have_table``: RabbitMQ or Mnesia is loaded on it."""
+    """The links and kernel settings that one member reported.
+
+    ``synced``: the visible peers with which its ``global`` has synchronised.
+    ``global_mesh``: it automatically connects to all peers of its peers.
+    ``exclusive``: it also has ``prevent_overlapping_partitions`` set.
+    ``by_hand``: ``dist_auto_connect`` is ``once`` or ``never``, so lost links need an explicit connect.
+    ``rejoined``: a run recently made it leave and rejoin.
+    ``may_have_table``: RabbitMQ or Mnesia is loaded on it.
+    """
 
     visible: frozenset[str]
     synced: frozenset[str]
@@ -130,8 +135,11 @@ class MemberState(NamedTuple):
 def view_of(
     observer: str, state: MemberState, desired: frozenset[str], own_name: str, table: Optional[TableReport], busy: bool
 ) -> View:
-    """The peers are the visible nodes, and those hidden nodes that are desired: other hidden nodes are shells and
-    controllers like us. To a hidden member all its peers are hidden."""
+    """Build a member's view from its state.
+
+    The peers are the visible nodes plus the hidden nodes that are desired. Other hidden nodes are remote shells and
+    controllers. A hidden member sees all its peers as hidden, so all of them count.
+    """
     hidden = state.hidden - {own_name} if state.is_hidden else state.hidden & desired
     return View(
         observer,

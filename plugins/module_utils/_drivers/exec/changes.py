@@ -16,21 +16,21 @@ from ..._model.observation import View
 from ..._model.plan import PRUNE, Action
 from ..base import Report, report_problems
 from ..common.atomic import finished
-from ..common.polling import until, until_it_lasts
+from ..common.polling import until, until_stable
 from .commands import Template
 from .members import POLL, ExecMembers
 
-_LISTED = 5.0
+_CONNECT_TIMEOUT = 5.0
 """Seconds within which an observer has to list the node that it connected."""
-_SPREAD = 3.0
+_SPREAD_TIMEOUT = 3.0
 """Seconds for a removal to spread by itself before the command runs for the other observers as well."""
-_OUT = 5.0
+_REMOVAL_TIMEOUT = 5.0
 """Seconds within which all observers have to drop a pruned node."""
-_STAYS_OUT = 1.0
-"""Seconds for which the views are then watched, in case the node comes back."""
-_MAY_BE_DESIRED = "a desired node answers by another name than discovery gives it, and this may be that name"
-_ALIVE = "nothing was done: it is alive by now"
-_SILENT = "nothing was done: {} no longer returns its list"
+_WATCH_SECONDS = 1.0
+"""Seconds to keep watching the views after a removal, in case the node comes back."""
+_MAY_BE_DESIRED = "it may be a desired node that discovery lists under a different name"
+_ALIVE = "nothing was done: the node is alive again"
+_UNRESPONSIVE = "nothing was done: {} stopped responding"
 
 
 class ExecConnector:
@@ -43,17 +43,17 @@ class ExecConnector:
 
         The order matters because a Serf agent joins one node at a time, so a join that hangs delays all later joins.
         """
-        near = [action for action in actions if self._members.answers(action.node)]
-        far = [action for action in actions if not self._members.answers(action.node)]
+        responsive = [action for action in actions if self._members.answers(action.node)]
+        unresponsive = [action for action in actions if not self._members.answers(action.node)]
         problems: dict[Action, Optional[str]] = {}
 
         async def run_commands() -> None:
-            for some in (near, far):
-                await self._members.run_each(self._connect, some, problems)
+            for group in (responsive, unresponsive):
+                await self._members.run_each(self._connect, group, problems)
 
         async def verify() -> None:
             worked = [action for action, problem in problems.items() if problem is None]
-            unlinked, views = await _await_effect(self._members, worked, _LISTED)
+            unlinked, views = await _await_effect(self._members, worked, _CONNECT_TIMEOUT)
             report_problems({**problems, **{action: _connect_problem(action, views) for action in unlinked}}, report)
 
         await finished(run_commands, verify)
@@ -62,12 +62,12 @@ class ExecConnector:
 def _connect_problem(action: Action, views: Mapping[str, View]) -> str:
     observer = str(action.observer)
     if observer not in views:
-        return f"{observer} no longer returns its list, so the connect could not be verified"
+        return f"{observer} stopped responding, so the connect could not be verified"
     if action.node in views[observer].down:
-        return f"the command succeeded, and {observer} still reports {action.node} unreachable"
+        return f"the command succeeded, but {observer} still reports {action.node} unreachable"
     return (
-        f"the command succeeded, and {action.node} is not listed by {observer}: does the cluster use another name for "
-        "it?"
+        f"the command succeeded, but {action.node} is not listed by {observer}: check whether the cluster uses "
+        "another name for it"
     )
 
 
@@ -92,51 +92,53 @@ class ExecPruner:
         kept = [action for action in actions if self._members.may_be_desired(action.node)]
         refused: dict[Action, Optional[str]] = dict.fromkeys(kept, _MAY_BE_DESIRED)
         if self._only_dead:
-            refused.update(await self._doubts([action for action in actions if action not in refused], desired))
+            refused.update(await self._recheck_dead([action for action in actions if action not in refused], desired))
         report_problems(refused, report)
         await self._prune([action for action in actions if action not in refused], desired, report)
 
-    async def _doubts(self, actions: Sequence[Action], desired: Sequence[Node]) -> dict[Action, Optional[str]]:
+    async def _recheck_dead(self, actions: Sequence[Action], desired: Sequence[Node]) -> dict[Action, Optional[str]]:
         """Check once more that the nodes are dead, since some commands make members forget a live one.
 
-        :returns: the actions to refuse, and why: those whose node is alive by now, or all of them where a member that
-            was observed for the plan no longer answers.
+        :returns: the actions to refuse, each with its reason. A prune is refused if its node is alive again. All prunes
+            are refused if a member that was observed for the plan no longer responds.
         """
         gone = {action.node for action in actions}
-        witnesses = self._members.observed - gone
-        views = await self._members.views(gone.union(witnesses, (node.name for node in desired)))
-        silent = sorted(witnesses.difference(views))
-        why = _SILENT.format(silent[0]) if silent else None
+        observers = self._members.observed - gone
+        views = await self._members.views(gone.union(observers, (node.name for node in desired)))
+        unresponsive = sorted(observers.difference(views))
+        reason = _UNRESPONSIVE.format(unresponsive[0]) if unresponsive else None
         alive = gone.intersection(views).union(*(view.linked for view in views.values()))
-        doubts = {action: _ALIVE if action.node in alive else why for action in actions}
-        return {action: doubt for action, doubt in doubts.items() if doubt}
+        blockers = {action: _ALIVE if action.node in alive else reason for action in actions}
+        return {action: blocker for action, blocker in blockers.items() if blocker}
 
     async def _prune(self, actions: Sequence[Action], desired: Sequence[Node], report: Report) -> None:
         problems: dict[Action, Optional[str]] = {}
-        begun: Collection[Action] = problems
+        started: Collection[Action] = problems
 
         async def run_commands() -> None:
-            nonlocal begun
+            nonlocal started
             first = list({action.node: action for action in reversed(actions)}.values())
             await self._members.run_each(self._disconnect, first, problems)
             others = [action for action in actions if action not in first]
             succeeded = not any(problems.values())
-            remaining, _views = await _await_effect(self._members, others, _SPREAD * (self._spreads and succeeded))
+            remaining, _views = await _await_effect(
+                self._members, others, _SPREAD_TIMEOUT * (self._spreads and succeeded)
+            )
             await self._members.run_each(self._disconnect, remaining, problems)
-            begun = actions
+            started = actions
 
         async def verify() -> None:
-            if not begun:
+            if not started:
                 return
-            gone = frozenset(action.node for action in begun)
-            observers = {str(action.observer) for action in begun}.union(node.name for node in desired)
-            views = await self._watch(gone, observers - gone or observers)
-            found = {action: _prune_problem(action, problems.get(action), views, gone) for action in begun}
+            gone = frozenset(action.node for action in started)
+            observers = {str(action.observer) for action in started}.union(node.name for node in desired)
+            views = await self._watch_removal(gone, observers - gone or observers)
+            found = {action: _prune_problem(action, problems.get(action), views, gone) for action in started}
             report_problems(found, report)
 
         await finished(run_commands, verify)
 
-    async def _watch(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
+    async def _watch_removal(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
         """Poll the observers until none has listed a node of ``gone`` for a short time, and return the last views.
 
         Polling also ends if a node is still listed after the timeout, or is listed again.
@@ -148,14 +150,14 @@ class ExecPruner:
             views = await self._members.views(observers)
             return not any(view.peers & gone for view in views.values())
 
-        await until_it_lasts(all_are_out, _OUT, _STAYS_OUT, POLL)
+        await until_stable(all_are_out, _REMOVAL_TIMEOUT, _WATCH_SECONDS, POLL)
         return views
 
 
 async def _await_effect(
     members: ExecMembers, actions: Sequence[Action], seconds: float
 ) -> tuple[Sequence[Action], Mapping[str, View]]:
-    """Poll the observers until their views show the actions, or the time is up.
+    """Poll the observers until their views show the effect of the actions, or the timeout expires.
 
     :returns: the actions that no view has shown, and the last views.
     """
@@ -165,14 +167,14 @@ async def _await_effect(
     async def all_are_shown() -> bool:
         nonlocal left, views
         views = await members.views({str(action.observer) for action in left})
-        left = [action for action in left if not _shows(views.get(str(action.observer)), action)]
+        left = [action for action in left if not _shows_effect(views.get(str(action.observer)), action)]
         return not left
 
     await until(all_are_shown, seconds, POLL)
     return left, views
 
 
-def _shows(view: Optional[View], action: Action) -> bool:
+def _shows_effect(view: Optional[View], action: Action) -> bool:
     if view is None:
         return False
     return action.node not in view.peers if action.kind == PRUNE else action.node in view.linked
@@ -185,8 +187,9 @@ def _prune_problem(
     listing = [observer for observer in sorted(views) if action.node in views[observer].peers]
     if listing:
         return (
-            problem or f"{listing[0]} still lists it, or lists it again: the command does not remove it, or it is alive"
+            problem
+            or f"{listing[0]} still lists it: the disconnect command had no effect, or the node is alive and rejoined"
         )
     if action.observer not in views and not (action.observer in gone and views):
-        return problem or f"{action.observer} no longer returns its list, so the removal could not be verified"
+        return problem or f"{action.observer} stopped responding, so the removal could not be verified"
     return None

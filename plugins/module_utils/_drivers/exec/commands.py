@@ -17,17 +17,19 @@ from ..._model.errors import OptionError, UnreachableError
 OBSERVER = ("observer", "observer_address", "observer_port")
 OBSERVER_AND_NODE = (*OBSERVER, "node", "node_address", "node_port")
 
-_VALUE = re.compile(r"[A-Za-z0-9_:/\[][A-Za-z0-9_.:%@/\[\]-]*")
-"""Names, addresses, host and port, URLs and paths. A value never looks like an option, and it is a single word even to
-a shell, since a command such as ssh passes its arguments to one."""
+_SAFE_VALUE = re.compile(r"[A-Za-z0-9_:/\[][A-Za-z0-9_.:%@/\[\]-]*")
+"""The values allowed in a placeholder: names, addresses, host and port, URLs and paths.
+
+A value never looks like an option. It is a single word even to a shell, since ssh passes its arguments to one.
+"""
 
 Word = Tuple[Tuple[str, Optional[str]], ...]
-"""Pieces, each a literal text and the placeholder after it, if there is one."""
+"""One argument of a command, as pairs of literal text and the placeholder that follows it, if any."""
 
 
 @dataclass(frozen=True)
 class Template:
-    """One of the topology's commands."""
+    """A ``list_nodes``, ``connect`` or ``disconnect`` command whose placeholders are not filled in yet."""
 
     option: str
     program: str
@@ -44,65 +46,65 @@ class Template:
         :param values: one for each placeholder; None where it is unknown.
         :raises UnreachableError: a value is unknown, or must not be put into a command.
         """
-        return ["".join(self._filled(piece, values) for piece in word) for word in self.words]
+        return ["".join(self._fill_piece(piece, values) for piece in word) for word in self.words]
 
-    def _filled(self, piece: tuple[str, Optional[str]], values: Mapping[str, Optional[str]]) -> str:
+    def _fill_piece(self, piece: tuple[str, Optional[str]], values: Mapping[str, Optional[str]]) -> str:
         literal, placeholder = piece
         if placeholder is None:
             return literal
         value = values[placeholder]
         if value is None:
-            whose, _underscore, what = placeholder.partition("_")
+            role, _underscore, field = placeholder.partition("_")
             raise UnreachableError(
-                f"{self.option} needs {{{placeholder}}}, and discovery gives {values[whose]} no {what}"
+                f"{self.option} needs {{{placeholder}}}, but discovery has no {field} for {values[role]}"
             )
-        if not _VALUE.fullmatch(value):
+        if not _SAFE_VALUE.fullmatch(value):
             raise UnreachableError(f"{self.option}: {value[:60]!r} is not allowed as the value of {{{placeholder}}}")
         return literal + value
 
 
-def template_of(option: str, value: Optional[Sequence[Any]], placeholders: Sequence[str]) -> Template:
+def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Sequence[str]) -> Template:
     """Parse a command.
 
     :param placeholders: the names that the command may use.
-    :raises OptionError: it is not a list of words with these placeholders, or its program is not installed.
+    :raises OptionError: the value is not a list of strings, a placeholder is unknown, or the program is missing.
     """
     if not value:
-        raise OptionError(option, "is required by driver 'exec': a command, as the list of its words")
-    words = tuple(_word(f"{option}[{index}]", word, placeholders) for index, word in enumerate(value))
+        raise OptionError(option, "is required by driver 'exec': set it to a command, as a list of arguments")
+    words = tuple(_parse_word(f"{option}[{index}]", word, placeholders) for index, word in enumerate(value))
     program = "".join(literal for literal, _placeholder in words[0])
     if not program.strip() or any(placeholder is not None for _literal, placeholder in words[0]):
         raise OptionError(f"{option}[0]", f"{value[0]!r} is not the name or the path of a program")
     if shutil.which(program) is None:
         hint = "give its full path or correct PATH"
         if any(map(str.isspace, program)):
-            hint = "a command is a list of its words, such as ['serf', 'members']"
+            hint = "write the command as a list of arguments, such as ['serf', 'members']"
         raise OptionError(f"{option}[0]", f"no program {program.split()[0]!r} exists where the module runs: {hint}")
     return Template(option, program, words)
 
 
-def _word(option: str, word: Any, placeholders: Sequence[str]) -> Word:
+def _parse_word(option: str, word: Any, placeholders: Sequence[str]) -> Word:
     if isinstance(word, dict) and len(word) == 1:
-        ((key, nothing),) = word.items()
-        if nothing is None:
-            raise OptionError(option, f"YAML makes a dictionary of {{{key}}}: quote it, as '{{{key}}}'")
+        ((key, mapped),) = word.items()
+        if mapped is None:
+            raise OptionError(option, f"YAML reads {{{key}}} as a dictionary: quote it, as '{{{key}}}'")
     if not isinstance(word, str):
         shown = "a list or dictionary" if isinstance(word, (list, dict)) else repr(word)
         raise OptionError(option, f"{shown} is not a string: quote it")
     if "\0" in word:
-        raise OptionError(option, "a word cannot contain a NUL character")
+        raise OptionError(option, "an argument cannot contain a NUL character")
     known = " ".join(f"{{{placeholder}}}" for placeholder in placeholders)
     try:
         pieces = list(string.Formatter().parse(word))
     except ValueError:
         raise OptionError(
-            option, f"there is a single brace: write {{{{ or }}}} for the character; placeholders are {known}"
+            option, f"unmatched brace: write {{{{ or }}}} for a literal brace; the placeholders are {known}"
         ) from None
     for _literal, placeholder, spec, conversion in pieces:
         if placeholder is not None and (placeholder not in placeholders or spec or conversion):
             shown = placeholder + (f"!{conversion}" if conversion else "") + (f":{spec}" if spec else "")
             raise OptionError(
                 option,
-                f"'{{{shown}}}' is not a placeholder here (there are {known}); for literal braces write {{{{ and }}}}",
+                f"'{{{shown}}}' is not a placeholder here (valid: {known}); for literal braces write {{{{ and }}}}",
             )
     return tuple((literal, placeholder) for literal, placeholder, _spec, _conversion in pieces)

@@ -16,7 +16,7 @@ from ..._rules.links.transitive import Transitive
 from ..base import Driver, Phase, Report
 from ..common.polling import settled
 from .changes import ExecConnector, ExecPruner
-from .commands import OBSERVER_AND_NODE, template_of
+from .commands import OBSERVER_AND_NODE, parse_template
 from .members import COMMAND, OUTPUT, POLL, ExecMembers
 
 OPTIONS = DriverOptions(
@@ -35,18 +35,18 @@ OPTIONS = DriverOptions(
 
 
 class ExecDriver(Driver):
-    """Runs its commands on the host where the module runs."""
+    """Manages a cluster with the user's commands, which run on the same host as the module."""
 
     phases = (
-        Phase(COMMAND, "run the command of list_nodes by hand, for this member", "exec.rst#the-commands"),
-        Phase(OUTPUT, "compare what list_nodes prints with the options that read it", "exec.rst#options"),
-        Phase("names", "give discovery the names that the members themselves use", "exec.rst#views"),
+        Phase(COMMAND, "run the list_nodes command manually for this member", "exec.rst#the-commands"),
+        Phase(OUTPUT, "check that the output of list_nodes matches driver_config.format and path", "exec.rst#options"),
+        Phase("names", "make discovery return the names that the members use", "exec.rst#views"),
     )
 
     def __init__(self, topology: Topology) -> None:
         self._members = ExecMembers(topology)
         connect, disconnect = (
-            template_of(option, getattr(topology, option), OBSERVER_AND_NODE) for option in ("connect", "disconnect")
+            parse_template(option, getattr(topology, option), OBSERVER_AND_NODE) for option in ("connect", "disconnect")
         )
         config = topology.driver_config
         # Commands do not show how members link each other, so the topology declares it.

@@ -21,8 +21,8 @@ from ..._model.plan import Action
 from ..base import NOT_ASKED, most_undesired
 from ..common.atomic import atomic, side_by_side
 from . import process
-from .commands import OBSERVER, Template, template_of
-from .output import ListedNames, reader_of
+from .commands import OBSERVER, Template, parse_template
+from .output import ListedNames, parser_for
 
 COMMAND, OUTPUT = "command", "output"
 """The phases in which reading a member can fail before its names are compared."""
@@ -40,8 +40,8 @@ class ExecMembers:
 
     def __init__(self, topology: Topology) -> None:
         config = topology.driver_config
-        self._list_nodes = template_of("list_nodes", topology.list_nodes, OBSERVER)
-        self._read = reader_of(config)
+        self._list_nodes = parse_template("list_nodes", topology.list_nodes, OBSERVER)
+        self._read = parser_for(config)
         self._timeout: float = config["timeout"]
         self._parallel: int = config["parallel"]
         self._addresses: dict[str, Optional[str]] = {}
@@ -49,7 +49,7 @@ class ExecMembers:
         self._unreachable: dict[str, Unreachable] = {}
         self._answered: set[str] = set()
         self._observed: frozenset[str] = frozenset()
-        self._doubtful: frozenset[str] = frozenset()
+        self._possible_aliases: frozenset[str] = frozenset()
 
     async def observe(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], retry_unreachable: bool
@@ -61,23 +61,25 @@ class ExecMembers:
         if retry_unreachable:
             self._unreachable = {}
             self._answered = set()
-            self._doubtful = frozenset()
+            self._possible_aliases = frozenset()
         self._addresses.update((node.name, node.address) for node in desired)
         self._ports.update((node.name, str(node.port)) for node in desired if node.port)
         names = frozenset(node.name for node in desired)
-        most = most_undesired(len(desired))
+        limit = most_undesired(len(desired))
         listings = await self._listings(names)
-        if lists_only_foreign_names(listings, names) and not await self._is_listed(names, _listed(listings)[:most]):
+        if lists_only_foreign_names(listings, names) and not await self._is_listed(
+            names, _listed_names(listings)[:limit]
+        ):
             self._unreachable.update((name, foreign_names_problem(found)) for name, found in listings.items())
             self._answered.difference_update(listings)
             listings = {}
-        listings = self._without_other_names(listings, names)
-        undesired = [name for name in _listed(listings) if name not in names and in_scope(name)]
-        self._unreachable.update((name, NOT_ASKED) for name in undesired[most:])
-        listings.update(await self._listings(undesired[:most]))
+        listings = self._exclude_renamed(listings, names)
+        undesired = [name for name in _listed_names(listings) if name not in names and in_scope(name)]
+        self._unreachable.update((name, NOT_ASKED) for name in undesired[limit:])
+        listings.update(await self._listings(undesired[:limit]))
         self._observed = frozenset(listings)
         relevant = names.union(undesired)
-        unreachable = {name: why for name, why in self._unreachable.items() if name in relevant}
+        unreachable = {name: reason for name, reason in self._unreachable.items() if name in relevant}
         return Observation({name: _view(name, listing) for name, listing in listings.items()}, unreachable)
 
     async def views(self, names: Iterable[str]) -> dict[str, View]:
@@ -86,7 +88,7 @@ class ExecMembers:
 
     @property
     def observed(self) -> frozenset[str]:
-        """The members that gave a view in the last observation."""
+        """The members that returned a view in the last observation."""
         return self._observed
 
     def answers(self, name: str) -> bool:
@@ -99,7 +101,7 @@ class ExecMembers:
 
     def may_be_desired(self, name: str) -> bool:
         """Return True if an undesired name may belong to a node that discovery lists under another name."""
-        return name in self._doubtful
+        return name in self._possible_aliases
 
     async def run(self, template: Template, observer: str, node: Optional[str] = None) -> bytes:
         """Run one of the topology's commands.
@@ -146,17 +148,17 @@ class ExecMembers:
         listings = await self._listings(observers)
         return any(not listing.names.isdisjoint(names) for listing in listings.values())
 
-    def _without_other_names(self, listings: dict[str, ListedNames], desired: frozenset[str]) -> dict[str, ListedNames]:
-        otherwise = find_renamed(listings, desired)
-        self._unreachable.update((name, renamed_problem(candidates)) for name, candidates in otherwise.items())
-        self._answered.difference_update(otherwise)
-        self._doubtful = self._doubtful.union(*otherwise.values())
-        return {name: listing for name, listing in listings.items() if name not in otherwise}
+    def _exclude_renamed(self, listings: dict[str, ListedNames], desired: frozenset[str]) -> dict[str, ListedNames]:
+        renamed = find_renamed(listings, desired)
+        self._unreachable.update((name, renamed_problem(candidates)) for name, candidates in renamed.items())
+        self._answered.difference_update(renamed)
+        self._possible_aliases = self._possible_aliases.union(*renamed.values())
+        return {name: listing for name, listing in listings.items() if name not in renamed}
 
     async def _listings(self, names: Iterable[str]) -> dict[str, ListedNames]:
-        asked = sorted(name for name in names if name not in self._unreachable or name in self._answered)
-        found = await self._run_limited(partial(self._listing, name) for name in asked)
-        return {name: listing for name, listing in zip(asked, found) if listing}
+        to_query = sorted(name for name in names if name not in self._unreachable or name in self._answered)
+        found = await self._run_limited(partial(self._listing, name) for name in to_query)
+        return {name: listing for name, listing in zip(to_query, found) if listing}
 
     async def _listing(self, name: str) -> Optional[ListedNames]:
         phase = COMMAND
@@ -182,7 +184,7 @@ def _view(observer: str, listing: ListedNames) -> View:
     return View(observer, peers, peers - down - listing.unsettled if listing.unsettled else None, down)
 
 
-def _listed(listings: Mapping[str, ListedNames]) -> list[str]:
+def _listed_names(listings: Mapping[str, ListedNames]) -> list[str]:
     return sorted(frozenset().union(*(listing.names for listing in listings.values())))
 
 
@@ -204,10 +206,10 @@ def lists_only_foreign_names(listings: Mapping[str, ListedNames], desired: froze
 
 
 def foreign_names_problem(listing: ListedNames) -> Unreachable:
-    """Explain why a member's list is ignored when :func:`lists_only_foreign_names` holds."""
+    """Explain that a member's list is ignored because no member lists a discovered name."""
     first = ", ".join(sorted(listing.names)[:3])
     return Unreachable(
-        f"it lists {first}, and no member lists a name that discovery gives: does the cluster use other names?"
+        f"it lists {first}, and no member lists a discovered name: check whether the cluster uses other names"
     )
 
 
@@ -217,16 +219,19 @@ def find_renamed(listings: Mapping[str, ListedNames], desired: frozenset[str]) -
     :param listings: the lists of the desired nodes.
     :returns: for each such member the names that may be its own: those listed as alive and unknown to discovery.
     """
-    lacking = {name: listing for name, listing in listings.items() if listing.names and name not in listing.names}
+    not_self_listed = {
+        name: listing for name, listing in listings.items() if listing.names and name not in listing.names
+    }
     if not any(name in listing.names for name, listing in listings.items()):
         return {}
-    return {name: listing.names - listing.down - desired for name, listing in lacking.items()}
+    return {name: listing.names - listing.down - desired for name, listing in not_self_listed.items()}
 
 
 def renamed_problem(candidates: frozenset[str]) -> Unreachable:
-    """Explain why the list of a member that :func:`find_renamed` found is ignored."""
+    """Explain that a member's list is ignored because the cluster knows the member under another name."""
     own = next(iter(candidates)) if len(candidates) == 1 else None
     first = f" ({' or '.join(sorted(candidates)[:3])})" if candidates else ""
     return Unreachable(
-        f"it does not list itself, and others do: does the cluster use another name for it{first}?", answers_as=own
+        f"it does not list itself, unlike other members: check whether the cluster uses another name for it{first}",
+        answers_as=own,
     )

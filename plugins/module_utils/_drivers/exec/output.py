@@ -18,8 +18,10 @@ from ..._model.names import check_name
 
 @dataclass(frozen=True)
 class ListedNames:
-    """The names in an observer's list, which may include its own. ``down``: those that it reports unreachable.
-    ``unsettled``: those that are neither in nor out, such as members that are leaving."""
+    """The node names that one member lists, possibly including its own.
+
+    ``down``: the nodes that it reports as unreachable. ``unsettled``: nodes in transition, such as leaving members.
+    """
 
     names: frozenset[str]
     down: frozenset[str] = frozenset()
@@ -29,12 +31,13 @@ class ListedNames:
 _PATHS = ("path", "down_path", "unsettled_path")
 
 Reader = Callable[[bytes], ListedNames]
-""":raises UnreachableError: the output is not what it should be."""
+"""A parser for the output of ``list_nodes``. It raises UnreachableError if the output is invalid."""
 
 
-def reader_of(driver_config: Mapping[str, Any]) -> Reader:
-    """
-    :raises OptionError: the options don't fit together, or an expression is invalid.
+def parser_for(driver_config: Mapping[str, Any]) -> Reader:
+    """Return the parser for the output of ``list_nodes`` that the options describe.
+
+    :raises OptionError: the options conflict, or a JMESPath expression is invalid.
     :raises MissingLibraryError: JMESPath is needed and not installed.
     """
     paths = {option: driver_config[option] for option in _PATHS}
@@ -45,35 +48,35 @@ def reader_of(driver_config: Mapping[str, Any]) -> Reader:
         return _read_lines
     if paths["path"] is None:
         raise OptionError("driver_config.path", "is required by driver_config.format 'json'")
-    searches = {option: _compiled(option, text) for option, text in paths.items() if text is not None}
+    searches = {option: _compile_expression(option, text) for option, text in paths.items() if text is not None}
     return lambda output: _read_json(output, searches)
 
 
-def in_one_line(output: bytes) -> str:
-    """The output of a command for a message: short, printable, on one line."""
+def to_one_line(output: bytes) -> str:
+    """Shorten a command's output to one printable line, for use in a message."""
     lines = (line.strip() for line in output[:4096].decode(errors="replace").split("\n"))
     return printable(" ".join(filter(None, lines))[:200])
 
 
 def _read_lines(output: bytes) -> ListedNames:
-    lines = (line.strip() for line in _text(output).split("\n"))
-    return ListedNames(_checked(filter(None, lines)))
+    lines = (line.strip() for line in _decode(output).split("\n"))
+    return ListedNames(_validate_names(filter(None, lines)))
 
 
 def _read_json(output: bytes, searches: Mapping[str, Any]) -> ListedNames:
-    text = _text(output)
+    text = _decode(output)
     try:
         document = json.loads(text)
     except json.JSONDecodeError as error:
-        raise UnreachableError(f"list_nodes printed no JSON: {error.msg} in line {error.lineno}") from None
+        raise UnreachableError(f"list_nodes printed invalid JSON: {error.msg} in line {error.lineno}") from None
     except (ValueError, RecursionError):
         raise UnreachableError("list_nodes printed JSON with numbers too long or nested too deeply") from None
-    found = {option: _names_at(option, search, document) for option, search in searches.items()}
+    found = {option: _search_names(option, search, document) for option, search in searches.items()}
     down, unsettled = (found.get(option, frozenset()) for option in ("down_path", "unsettled_path"))
     return ListedNames(found["path"] | down | unsettled, down, unsettled)
 
 
-def _names_at(option: str, search: Any, document: Any) -> frozenset[str]:
+def _search_names(option: str, search: Any, document: Any) -> frozenset[str]:
     try:
         found = search.search(document)
     except (ValueError, TypeError, RecursionError) as error:  # JMESPath's own errors are ValueErrors
@@ -82,33 +85,35 @@ def _names_at(option: str, search: Any, document: Any) -> frozenset[str]:
     if found is None:
         raise UnreachableError(f"driver_config.{option} finds nothing in the output of list_nodes")
     if not isinstance(found, list):
-        raise UnreachableError(f"driver_config.{option} gives no list of strings from the output of list_nodes")
-    return _checked(found)
+        raise UnreachableError(f"driver_config.{option} does not match a list of strings in the output of list_nodes")
+    return _validate_names(found)
 
 
-def _checked(names: Iterable[Any]) -> frozenset[str]:
-    """Check the names like those of the topology: they are untrusted and become arguments of commands."""
+def _validate_names(names: Iterable[Any]) -> frozenset[str]:
+    """Validate node names from a command's output. They are untrusted and become arguments of other commands."""
     checked = set()
     for name in names:
         try:
             checked.add(check_name("list_nodes", name))
         except OptionError:
-            raise UnreachableError(f"list_nodes gave {_short(name)}, which is not the name of a node") from None
+            raise UnreachableError(
+                f"list_nodes printed {_describe_value(name)}, which is not a valid node name"
+            ) from None
     return frozenset(checked)
 
 
-def _short(value: Any) -> str:
+def _describe_value(value: Any) -> str:
     return repr(value[:60]) if isinstance(value, str) else f"a value of type {type(value).__name__}"
 
 
-def _text(output: bytes) -> str:
+def _decode(output: bytes) -> str:
     try:
         return output.decode()
     except UnicodeDecodeError:
         raise UnreachableError("list_nodes printed something that is not UTF-8") from None
 
 
-def _compiled(option: str, expression: str) -> Any:
+def _compile_expression(option: str, expression: str) -> Any:
     try:
         jmespath = importlib.import_module("jmespath")
     except ImportError:
@@ -128,5 +133,5 @@ def _compiled(option: str, expression: str) -> Any:
 
 
 def _first_line_of(error: Exception) -> str:
-    """The message without the lines in which JMESPath repeats the whole expression."""
-    return in_one_line(str(error).partition("\n")[0].encode(errors="replace"))
+    """Return the first line of a JMESPath error. The other lines repeat the whole expression."""
+    return to_one_line(str(error).partition("\n")[0].encode(errors="replace"))

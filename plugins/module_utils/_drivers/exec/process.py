@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs one command, and ends it with everything that it started."""
+"""Runs one command with a timeout, and kills its process group if it does not finish."""
 
 from __future__ import annotations
 
@@ -13,24 +13,23 @@ import subprocess
 from typing import Optional, Sequence, cast
 
 from ..._model.errors import UnreachableError
-from .output import in_one_line
+from .output import to_one_line
 
-MOST_OUTPUT = 4 << 20
-"""Bytes; about 15,000 members as Serf prints them in JSON."""
-_MOST_ERRORS = 4096
-_END = 1.0
+MAX_OUTPUT_BYTES = 4 << 20
+"""The limit on a command's output in bytes: about 15,000 members in Serf's JSON."""
+_MAX_STDERR_BYTES = 4096
+_KILL_TIMEOUT = 1.0
 """Seconds to wait for a killed process to be gone."""
 
 
 async def run(label: str, argv: Sequence[str], timeout: float) -> bytes:
-    """Run a command in a process group of its own, with the module's environment and no input.
+    """Run a command in a new process group, with the module's environment and no input, and return its stdout.
 
-    After the time-out or a cancellation, the whole group is killed.
+    On a timeout or a cancellation, the whole group is killed.
 
     :param label: the command's name in messages.
     :param timeout: seconds.
-    :returns: what it printed.
-    :raises UnreachableError: it could not be started, did not end in time, printed too much, or failed.
+    :raises UnreachableError: the command could not start, timed out, printed too much, or failed.
     """
     try:
         command = await _start(argv)
@@ -40,7 +39,7 @@ async def run(label: str, argv: Sequence[str], timeout: float) -> bytes:
     try:
         await asyncio.wait_for(command.ended, timeout)
     except asyncio.TimeoutError:
-        raise UnreachableError(f"{label} {command.unfinished()} within {timeout:g} s") from None
+        raise UnreachableError(f"{label} {command.describe_timeout()} within {timeout:g} s") from None
     finally:
         await command.close()
     problem = command.problem()
@@ -50,14 +49,14 @@ async def run(label: str, argv: Sequence[str], timeout: float) -> bytes:
 
 
 class _RunningCommand(asyncio.SubprocessProtocol):
-    """``ended`` is done once the process is gone and its output is closed, or once it printed too much."""
+    """A running command. ``ended`` resolves when it has exited and closed its output, or has printed too much."""
 
     def __init__(self) -> None:
         loop = asyncio.get_running_loop()
         self.ended: asyncio.Future[None] = loop.create_future()
         self.output = bytearray()
-        self._errors = bytearray()
-        self._gone = loop.create_future()
+        self._stderr = bytearray()
+        self._exited = loop.create_future()
         self._is_complete = False
         self._transport: Optional[asyncio.SubprocessTransport] = None
 
@@ -66,10 +65,10 @@ class _RunningCommand(asyncio.SubprocessProtocol):
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
         if fd == 2:
-            self._errors += data[: _MOST_ERRORS - len(self._errors)]
-        elif not self._too_much():
+            self._stderr += data[: _MAX_STDERR_BYTES - len(self._stderr)]
+        elif not self._exceeds_output_limit():
             self.output += data
-            if self._too_much():
+            if self._exceeds_output_limit():
                 self._end()
 
     def connection_lost(self, exc: Optional[Exception]) -> None:
@@ -78,39 +77,39 @@ class _RunningCommand(asyncio.SubprocessProtocol):
         self._end()
 
     def process_exited(self) -> None:
-        self._gone.set_result(None)
+        self._exited.set_result(None)
 
-    def unfinished(self) -> str:
-        if self._gone.done():
-            return "ended, but something that it started did not close its output"
-        return "did not end"
+    def describe_timeout(self) -> str:
+        if self._exited.done():
+            return "exited, but a child process did not close its output"
+        return "did not finish"
 
     def problem(self) -> Optional[str]:
-        """Why a command that has ended failed, or None."""
+        """Return why the finished command failed, or None if it succeeded."""
         code = self._transport.get_returncode() if self._transport else None
-        if self._too_much():
-            return f"printed more than {MOST_OUTPUT >> 20} MB"
+        if self._exceeds_output_limit():
+            return f"printed more than {MAX_OUTPUT_BYTES >> 20} MB"
         if code is None or code == 0:
             return None
-        how = f"ended with exit code {code}" if code > 0 else f"was stopped by {_signal_name(abs(code))}"
-        reason = in_one_line(bytes(self._errors)) or in_one_line(bytes(self.output))
-        return f"{how}: {reason}" if reason else how
+        status = f"failed with exit code {code}" if code > 0 else f"was killed by {_signal_name(abs(code))}"
+        reason = to_one_line(bytes(self._stderr)) or to_one_line(bytes(self.output))
+        return f"{status}: {reason}" if reason else status
 
     async def close(self) -> None:
-        """Kill what still runs. Safe to call twice."""
+        """Kill the command's process group if it is still running. Safe to call twice."""
         if self._transport is None:
             return
         if not self._is_complete:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.killpg(self._transport.get_pid(), signal.SIGKILL)
         try:
-            await asyncio.wait([self._gone], timeout=_END)
+            await asyncio.wait([self._exited], timeout=_KILL_TIMEOUT)
         finally:
-            # Any earlier it would collect the exit status that asyncio waits for, and asyncio would warn of that.
+            # Closing earlier would reap the process while asyncio waits for it, and asyncio would log a warning.
             self._transport.close()
 
-    def _too_much(self) -> bool:
-        return len(self.output) > MOST_OUTPUT
+    def _exceeds_output_limit(self) -> bool:
+        return len(self.output) > MAX_OUTPUT_BYTES
 
     def _end(self) -> None:
         if not self.ended.done():
@@ -118,8 +117,9 @@ class _RunningCommand(asyncio.SubprocessProtocol):
 
 
 async def _start(argv: Sequence[str]) -> _RunningCommand:
-    """
-    :raises OSError, ValueError: it does not start.
+    """Start a command in a new session.
+
+    :raises OSError, ValueError: the command cannot be started.
     """
     starting = asyncio.ensure_future(
         asyncio.get_running_loop().subprocess_exec(

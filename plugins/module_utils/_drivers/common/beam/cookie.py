@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finding the cookie."""
+"""Reads the Erlang cookie from the driver's options or from the default cookie files."""
 
 from __future__ import annotations
 
@@ -15,8 +15,9 @@ _MAX_BYTES = 4096
 
 
 def cookie_of(driver_config: Mapping[str, Any]) -> str:
-    """``cookie``, or the content of ``cookie_file``, or of the file that Erlang itself reads for the user of this
-    process (``~/.erlang.cookie``; since OTP 25 also ``$XDG_CONFIG_HOME/erlang/.erlang.cookie``).
+    """Return the Erlang cookie from ``cookie``, ``cookie_file`` or the current user's default cookie file.
+
+    The defaults are ``~/.erlang.cookie`` and, since OTP 25, ``$XDG_CONFIG_HOME/erlang/.erlang.cookie``.
 
     :raises OptionError: both options are given, or no cookie can be read.
     """
@@ -25,24 +26,24 @@ def cookie_of(driver_config: Mapping[str, Any]) -> str:
         raise OptionError("driver_config.cookie_file", "give cookie or cookie_file, not both")
     if given:
         if any(character > "\xff" for character in given):
-            raise OptionError("driver_config.cookie", "an Erlang cookie cannot have such characters")
+            raise OptionError("driver_config.cookie", "an Erlang cookie cannot have characters outside Latin-1")
         return str(given)
     if path:
         found = _read(os.path.expanduser(path))
         if found is None:
             raise OptionError("driver_config.cookie_file", f"there is no file {path!r}")
         return found
-    for own in _own_files():
-        found = _read(own)
+    for default in _default_files():
+        found = _read(default)
         if found is not None:
             return found
     raise OptionError(
         "driver_config.cookie",
-        f"no cookie: set cookie or cookie_file, or make {_own_files()[0]!r} readable for this user",
+        f"no cookie: set cookie or cookie_file, or make {_default_files()[0]!r} readable for this user",
     )
 
 
-def _own_files() -> list[str]:
+def _default_files() -> list[str]:
     home = os.path.expanduser("~")
     config = os.environ.get("XDG_CONFIG_HOME") or os.path.join(home, ".config")
     return [os.path.join(home, ".erlang.cookie"), os.path.join(config, "erlang", ".erlang.cookie")]

@@ -34,12 +34,12 @@ BEAM: Mapping[str, Option] = {
 def check_source(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
     """Check that the transport can reach the nodes of the strategy.
 
-    :raises OptionError: it cannot.
+    :raises OptionError: ``port_forward`` is used with a strategy other than ``kubernetes``.
     """
     if config["transport"] == PORT_FORWARD and not options.asks_kubernetes:
         raise OptionError(
             "driver_config.transport",
-            "'port_forward' goes through the API server that strategy 'kubernetes' asks, and the strategy is "
+            "'port_forward' needs the API server of strategy 'kubernetes', but the strategy is "
             f"{strategy!r}: use strategy 'kubernetes', or transport 'direct'",
         )
 

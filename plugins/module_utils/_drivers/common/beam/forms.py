@@ -68,24 +68,24 @@ def if_true(condition: Form, yes: Form, no: Form) -> Form:
     return (Atom("case"), 0, condition, clauses)
 
 
-def unless_it_fails(body: Form, handler: Form) -> Form:
-    """``try Body catch _:_ -> Handler end``. Variables that the body binds are unbound in the handler."""
-    anything = tuple_of(variable("_"), variable("_"), variable("_"))
-    return (Atom("try"), 0, [body], [], [(Atom("clause"), 0, [anything], [], [handler])], [])
+def try_catch(body: Form, handler: Form) -> Form:
+    """Build ``try Body catch _:_ -> Handler end``. Variables that the body binds are unbound in the handler."""
+    any_exception = tuple_of(variable("_"), variable("_"), variable("_"))
+    return (Atom("try"), 0, [body], [], [(Atom("clause"), 0, [any_exception], [], [handler])], [])
 
 
 def fun(body: Form) -> Form:
-    """A fun without arguments."""
+    """Build an Erlang fun that takes no arguments."""
     return (Atom("fun"), 0, (Atom("clauses"), [(Atom("clause"), 0, [], [], [body])]))
 
 
-def those_of(name: str, source: Form, *conditions: Form) -> Form:
-    """``[Name || Name <- Source, Conditions...]``"""
+def list_filter(name: str, source: Form, *conditions: Form) -> Form:
+    """Build the filtering list comprehension ``[Name || Name <- Source, Conditions...]``."""
     return (Atom("lc"), 0, variable(name), [(Atom("generate"), 0, variable(name), source), *conditions])
 
 
 def for_each(pattern: Form, source: Form, value: Form) -> Form:
-    """``[Value || Pattern <- Source]``"""
+    """Build the list comprehension ``[Value || Pattern <- Source]``."""
     return (Atom("lc"), 0, value, [(Atom("generate"), 0, pattern, source)])
 
 
@@ -94,7 +94,7 @@ def evaluation(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
 
     :param bindings: the values of its variables, by name.
     """
-    # With five arguments it only evaluates; with two it also runs erl_lint over the expression each time.
+    # erl_eval:expr/5 only evaluates, whereas expr/2 also runs erl_lint on every call.
     no_handler = Atom("none")
     bound = [(Atom(name), value) for name, value in bindings.items()]
     return RemoteCall("erl_eval", "expr", [expression, bound, no_handler, no_handler, Atom("value")])

@@ -15,17 +15,16 @@ from ...._model.errors import UnreachableError
 from ...._model.nodes import Node
 from ...._model.observation import Observation, Unreachable, View
 from ...base import NOT_ASKED, most_undesired
-from ..polling import until_it_lasts
+from ..polling import until_stable
 from .opener import Opener, phases_of
 from .query import ViewQuery
 
-_SLOW_START = 0.25
-"""Seconds after which an opening no longer counts towards ``parallel``: a host that drops packets must not hold a
-slot."""
-_OUT = 5.0
+_SLOT_TIMEOUT = 0.25
+"""Seconds after which a pending connect stops counting towards ``parallel``, so a dead host cannot hold a slot."""
+_REMOVAL_TIMEOUT = 5.0
 """Seconds within which all members have to drop a pruned node."""
-STAYS_OUT = 1.0
-"""Seconds for which the views are watched after that. A node whose own code reconnects it was back within 0.9."""
+WATCH_SECONDS = 1.0
+"""Seconds to keep watching the views after a removal. A node that reconnects itself takes under a second."""
 
 
 class BeamMembers:
@@ -67,9 +66,9 @@ class BeamMembers:
         views = await self.views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
         undesired = sorted(name for name in listed if in_scope(name))
-        most = most_undesired(len(desired))
-        self._unreachable.update((name, NOT_ASKED) for name in undesired[most:])
-        views.update(await self.views([Node(name) for name in undesired[:most]], names))
+        limit = most_undesired(len(desired))
+        self._unreachable.update((name, NOT_ASKED) for name in undesired[limit:])
+        views.update(await self.views([Node(name) for name in undesired[:limit]], names))
         relevant = names.union(undesired)
         if retry_unreachable:
             self.keep_only(relevant)
@@ -77,9 +76,9 @@ class BeamMembers:
 
     async def views(self, nodes: Sequence[Node], desired: frozenset[str]) -> dict[str, View]:
         """Return the views of the ``nodes`` that respond."""
-        asked = [node for node in nodes if node.name not in self._unreachable]
-        await self.prepare(asked, desired)
-        found = await asyncio.gather(*map(self._view, asked))
+        to_query = [node for node in nodes if node.name not in self._unreachable]
+        await self.prepare(to_query, desired)
+        found = await asyncio.gather(*map(self._view_or_mark_unreachable, to_query))
         return {view.observer: view for view in found if view}
 
     def set_desired(self, desired: Sequence[Node]) -> frozenset[str]:
@@ -94,7 +93,7 @@ class BeamMembers:
         self._opener.transport.renew()
 
     def keep_only(self, names: AbstractSet[str]) -> None:
-        """Close the connections to all other nodes."""
+        """Close the connections to all nodes that are not in ``names``."""
         for name in self._connections.keys() - names:
             self._connections.pop(name).close()
 
@@ -106,7 +105,7 @@ class BeamMembers:
         self._slots = asyncio.Semaphore(self._parallel)
 
     async def read(self, node: Node) -> View:
-        """Return the view of one node, and close its connection if it gives none.
+        """Return the view of one node, and close its connection if the query fails.
 
         :raises UnreachableError: the node returned no view.
         """
@@ -134,7 +133,7 @@ class BeamMembers:
         """
         connection = self._connections.get(name)
         if not connection:
-            raise ConnectionLost(f"{name} has not answered yet")
+            raise ConnectionLost(f"the driver has no connection to {name}")
         (answer,) = await connection.call_all([call], self._timeout + extra)
         if isinstance(answer, BadRpc):
             raise answer
@@ -155,7 +154,7 @@ class BeamMembers:
         self._connections.clear()
         await self._opener.transport.close()
 
-    async def _view(self, node: Node) -> Optional[View]:
+    async def _view_or_mark_unreachable(self, node: Node) -> Optional[View]:
         try:
             return await self.read(node)
         except UnreachableError as error:
@@ -174,8 +173,8 @@ class BeamMembers:
             answers = await connection.first_answers(self._timeout)
         return await query.view(connection, answers)
 
-    def _located(self, node: Node) -> Node:
-        """Complete a node that has only a name. An undesired member probably has the port that all others have."""
+    def _with_location(self, node: Node) -> Node:
+        """Add the address and port to a node that has only a name. An undesired member probably has the common port."""
         if node.address or node.port:
             return node
         return self._desired.get(node.name) or node._replace(port=self._common_port, port_is_hint=True)
@@ -188,9 +187,9 @@ class BeamMembers:
                 timer.cancel()
                 slots.release()
 
-        timer = asyncio.get_running_loop().call_later(_SLOW_START, release)
+        timer = asyncio.get_running_loop().call_later(_SLOT_TIMEOUT, release)
         try:
-            return await self._opener.open(self._located(node), calls)
+            return await self._opener.open(self._with_location(node), calls)
         except UnreachableError as error:
             error.phase = error.phase or HANDSHAKE
             raise
@@ -201,21 +200,21 @@ class BeamMembers:
 class Removal(NamedTuple):
     """The result of watching a removal.
 
-    ``listed``: the pruned nodes that a remaining member still lists, or lists again. If no remaining member
-    ``answered``, these are all pruned nodes: a removal that was not observed counts as not done.
+    ``listed``: the pruned nodes that a remaining member still lists. ``answered``: whether any remaining member
+    responded. If none did, all pruned nodes count as listed, because the removal was not observed.
     """
 
     listed: frozenset[str]
     answered: bool
 
     def problem(self, why: str) -> str:
-        return why if self.answered else "no remaining member answers, so it is unknown whether the node was removed"
+        return why if self.answered else "no remaining member responds, so it is unknown whether the node was removed"
 
 
 async def watch_removal(
-    members: BeamMembers, gone: frozenset[str], staying: Sequence[Node], stays_out: float = STAYS_OUT
+    members: BeamMembers, gone: frozenset[str], staying: Sequence[Node], watch_seconds: float = WATCH_SECONDS
 ) -> Removal:
-    """Poll the remaining members until none lists a node of ``gone``, then for ``stays_out`` seconds more."""
+    """Poll the remaining members until none lists a node of ``gone``, then for ``watch_seconds`` seconds more."""
     names = frozenset(node.name for node in staying)
     removal = Removal(gone, False)
 
@@ -227,5 +226,5 @@ async def watch_removal(
         removal = Removal(gone & peers if answered else gone, answered)
         return not removal.listed
 
-    await until_it_lasts(all_are_out, _OUT, stays_out)
+    await until_stable(all_are_out, _REMOVAL_TIMEOUT, watch_seconds)
     return removal

@@ -21,9 +21,9 @@ from ...._model.nodes import ADDRESSES, Node
 from ...._model.options import Source
 
 PORT_FORWARD = "port_forward"
-_LOOK_UP = 1.0
-"""Time limit of the batched epmd look-up, after which each node is asked alone."""
-_MOST_ADDRESSES = 16
+_LOOKUP_TIMEOUT = 1.0
+"""Timeout in seconds of the batched epmd lookup, after which each node is looked up separately."""
+_MAX_ADDRESSES = 16
 _LOCALHOST = "127.0.0.1"
 """The address of a port-forward's far end, inside the pod's network."""
 
@@ -46,10 +46,10 @@ class Transport:
         shared = [host for host, on_host in by_host.items() if len(on_host) > 1]
         found = await asyncio.gather(*(_ports(host, epmd_port) for host in shared))
         self._ports = {
-            node.name: ports[_alive(node)]
+            node.name: ports[_short_name(node)]
             for host, ports in zip(shared, found)
             for node in by_host[host]
-            if _alive(node) in ports
+            if _short_name(node) in ports
         }
 
     async def open(
@@ -62,32 +62,32 @@ class Transport:
         """
         port = port or self._ports.pop(node.name, None)
         return await NodeConnection.open(
-            node.name, node.address, others=_others(node), timeout=timeout, cookie=cookie, port=port, **options
+            node.name, node.address, others=_all_addresses(node), timeout=timeout, cookie=cookie, port=port, **options
         )
 
     def renew(self) -> None:
         """Discard cached data that may be stale in a new round."""
 
     async def close(self) -> None:
-        """Close what remains when all connections are closed."""
+        """Release the transport's resources after all connections are closed."""
 
 
 async def _ports(host: str, epmd_port: int) -> dict[str, int]:
     try:
-        return dict(await epmd.names(host, epmd_port, _LOOK_UP))
+        return dict(await epmd.names(host, epmd_port, _LOOKUP_TIMEOUT))
     except UnreachableError:
         return {}
 
 
-def _others(node: Node) -> list[str]:
+def _all_addresses(node: Node) -> list[str]:
     """Return all addresses that the source has for a node."""
     given = node.attributes.get(ADDRESSES)
     if not isinstance(given, (list, tuple)):
         return []
-    return [address for address in given[:_MOST_ADDRESSES] if isinstance(address, str)]
+    return [address for address in given[:_MAX_ADDRESSES] if isinstance(address, str)]
 
 
-def _alive(node: Node) -> str:
+def _short_name(node: Node) -> str:
     return node.name.partition("@")[0]
 
 
@@ -113,7 +113,7 @@ class PortForwardTransport(Transport):
         deadline = asyncio.get_running_loop().time() + timeout
         opened: list[PortForward] = []
         try:
-            server = await self._ready(deadline)
+            server = await self._api_server(deadline)
             pod = await self._pod_of(node, server, deadline)
         except PortForwardError as error:
             raise PortForwardError(f"{node.name}: {error.reason}", hopeless=error.hopeless) from None
@@ -123,17 +123,17 @@ class PortForwardTransport(Transport):
             opened.append(forward)
             return forward.socket
 
-        left = round(deadline - asyncio.get_running_loop().time(), 1)
+        remaining = round(deadline - asyncio.get_running_loop().time(), 1)
         try:
-            there = {"dial": dial, "timeout": left, **options}
-            return await NodeConnection.open(node.name, _LOCALHOST, cookie=cookie, port=port, **there)
+            connect_options = {"dial": dial, "timeout": remaining, **options}
+            return await NodeConnection.open(node.name, _LOCALHOST, cookie=cookie, port=port, **connect_options)
         except PortForwardError as error:
             raise PortForwardError(f"{node.name}: {error.reason}", hopeless=error.hopeless) from None
         except UnreachableError as error:
-            raise _explained(error, node.name, pod, opened, port is None) from None
+            raise _with_forward_error(error, node.name, pod, opened, port is None) from None
 
     def renew(self) -> None:
-        # Tokens are short-lived, those of credential plugins above all.
+        # Authenticate again: tokens are short-lived, especially those from credential plugins.
         if self._server and self._server.done():
             self._server = None
 
@@ -147,7 +147,7 @@ class PortForwardTransport(Transport):
         if ending:
             await asyncio.wait(ending)
 
-    async def _ready(self, deadline: float) -> ApiServer:
+    async def _api_server(self, deadline: float) -> ApiServer:
         """Return the API server, which is opened once for all members of a round."""
         if not self._server:
             self._server = asyncio.ensure_future(ApiServer.open(self._config, deadline))
@@ -172,7 +172,7 @@ class PortForwardTransport(Transport):
             return await self._pod_of_undesired(node.name, server, deadline)
         pod_name, namespace = node.attributes.get("pod_name"), node.attributes.get("namespace")
         if not is_pod_name(pod_name) or not is_pod_name(namespace):
-            raise PortForwardError("discovery does not say which pod it is, so a port-forward is not possible")
+            raise PortForwardError("discovery did not report the node's pod, so a port-forward is not possible")
         return Pod(str(namespace), str(pod_name))
 
     async def _pod_of_undesired(self, name: str, server: ApiServer, deadline: float) -> Pod:
@@ -183,17 +183,18 @@ class PortForwardTransport(Transport):
             raise PortForwardError("discovery does not list it, and its name does not contain the address of a pod")
         if trace.pod_name:
             return Pod(namespaces[0], trace.pod_name)
-        ip, left = str(trace.ip), deadline - asyncio.get_running_loop().time()
-        search = to_thread(lambda: pod_with(server.connection, ip, namespaces, left))
+        ip, remaining = str(trace.ip), deadline - asyncio.get_running_loop().time()
+        search = to_thread(lambda: pod_with(server.connection, ip, namespaces, remaining))
         try:
-            pod = await asyncio.wait_for(search, left)
+            pod = await asyncio.wait_for(search, remaining)
         except asyncio.TimeoutError:
-            raise PortForwardError("discovery does not list it, and its pod was not found in time") from None
+            raise PortForwardError("discovery does not list it, and the search for its pod timed out") from None
         except (DiscoveryError, OptionError) as error:
-            raise PortForwardError(f"discovery does not list it, and its pod cannot be searched for: {error}") from None
+            raise PortForwardError(f"discovery does not list it, and the search for its pod failed: {error}") from None
         if not pod:
             raise PortForwardError(
-                f"discovery does not list it, and no pod in {_listed(namespaces)} has its address", hopeless=True
+                f"discovery does not list it, and no pod in {_format_namespaces(namespaces)} has its address",
+                hopeless=True,
             )
         return pod
 
@@ -204,11 +205,11 @@ def _retrieve_exception(server: asyncio.Task[ApiServer]) -> None:
         server.exception()
 
 
-def _listed(namespaces: list[str]) -> str:
+def _format_namespaces(namespaces: list[str]) -> str:
     return "namespace " + " or ".join(map(repr, namespaces))
 
 
-def _explained(
+def _with_forward_error(
     error: UnreachableError, name: str, pod: Pod, forwards: list[PortForward], has_epmd: bool
 ) -> UnreachableError:
     """Add to an error the problem that the pod's end of a port-forward reported, if any."""
@@ -217,5 +218,5 @@ def _explained(
         return type(error)(f"{error.reason} (port-forward to {pod})", error.silent, error.answers_as, error.hopeless)
     where = f"{_LOCALHOST}:{forwards[-1].port} of {pod}"
     if has_epmd and len(forwards) == 1:
-        return EpmdUnreachable(f"no epmd for {name} on {where}: {problem}")
-    return NodeUnreachable(f"{name} ({where}) takes no connection: {problem}")
+        return EpmdUnreachable(f"cannot connect to epmd for {name} on {where}: {problem}")
+    return NodeUnreachable(f"{name} ({where}) did not accept the connection: {problem}")

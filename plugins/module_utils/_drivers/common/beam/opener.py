@@ -1,8 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Opens connections to members with the topology's cookie and transport, and names the phases in which that can
-fail."""
+"""Opens connections to Erlang nodes with the topology's cookie and transport, and lists the phases that can fail."""
 
 from __future__ import annotations
 
@@ -21,22 +20,24 @@ from ..tls_config import tls_of
 from .cookie import cookie_of
 from .node_transports import PORT_FORWARD, PortForwardTransport, Transport
 
-_QUOTE_IT = (
+_QUOTE_COOKIE_HINT = (
     "driver_config.cookie looks like a number or a boolean, and the node has another cookie: quote it, since YAML "
     "rewrites such a value, for example by dropping zeros"
 )
-_REACHED = "erlang.rst#what-has-to-be-reachable"
-_FORWARD = Phase(PortForwardError.phase, "see why the API server forwards no port to its pod", _REACHED)
-_EPMD = Phase(EPMD, "start the node, and see that this host reaches its epmd", _REACHED)
-_LATER = (
-    Phase(PORT, "start the node, and see that this host reaches its distribution port", _REACHED),
+_NETWORK_GUIDE = "erlang.rst#what-has-to-be-reachable"
+_FORWARD_PHASE = Phase(
+    PortForwardError.phase, "check why the API server cannot forward a port to the pod", _NETWORK_GUIDE
+)
+_EPMD_PHASE = Phase(EPMD, "start the node, and check that this host can reach its epmd", _NETWORK_GUIDE)
+_NODE_PHASES = (
+    Phase(PORT, "start the node, and check that this host can reach its distribution port", _NETWORK_GUIDE),
     Phase(
         HANDSHAKE,
-        "see that the name is the node's own, and that both sides use TLS or neither does",
+        "check that the node name is correct, and that both sides use TLS or neither does",
         "erlang.rst#names",
     ),
     Phase(COOKIE, "give the topology and the node the same cookie", "erlang.rst#the-cookie"),
-    Phase("view", "see what the node itself logs", "erlang.rst#messages"),
+    Phase("view", "check the node's log", "erlang.rst#messages"),
 )
 
 
@@ -73,11 +74,11 @@ class Opener:
             return await self._open_with(last, node, calls)
         except CookieRejected:
             if self._config["cookie"] and may_be_misread(last):
-                raise CookieRejected(_QUOTE_IT) from None
+                raise CookieRejected(_QUOTE_COOKIE_HINT) from None
             raise
 
     async def _open_with(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
-        """Connect to a node on its known port, or else through epmd, or else on the port that its source reports."""
+        """Connect to a node on its configured port, else through epmd, else on the port that discovery reports."""
         try:
             return await self._open_at(self._config["port"] or node.known_port, cookie, node, calls)
         except EpmdUnreachable as no_epmd:
@@ -109,5 +110,5 @@ class Opener:
 
 def phases_of(config: Mapping[str, Any]) -> Sequence[Phase]:
     """Return the phases of reading a member with this driver config."""
-    forward = (_FORWARD,) if config["transport"] == PORT_FORWARD else ()
-    return (*forward, *(() if config["port"] else (_EPMD,)), *_LATER)
+    forward = (_FORWARD_PHASE,) if config["transport"] == PORT_FORWARD else ()
+    return (*forward, *(() if config["port"] else (_EPMD_PHASE,)), *_NODE_PHASES)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where an interruption falls, in virtual time."""
+"""Tests of how atomic parts of a change defer an interruption, in virtual time."""
 
 from __future__ import annotations
 
@@ -24,23 +24,21 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from tests.harness.simulation import virtual_time
 
 
-class Log:
-    """Parts of 10 seconds each, and what became of them."""
+class PartLog:
+    """Runs parts that take 10 seconds each, and records which started and which ended."""
 
     def __init__(self) -> None:
-        self.begun: list[str] = []
+        self.started: list[str] = []
         self.ended: list[str] = []
 
     async def part(self, name: str) -> None:
-        self.begun.append(name)
+        self.started.append(name)
         await asyncio.sleep(10)
         self.ended.append(name)
 
 
-def interrupted(work: Callable[[], Awaitable[object]], *at: float) -> float:
-    """
-    :returns: the second at which the work ended.
-    """
+def run_interrupted(work: Callable[[], Awaitable[object]], *at: float) -> float:
+    """Run ``work``, cancel it at each of the given seconds, and return the second at which it ended."""
 
     async def run() -> float:
         loop = asyncio.get_running_loop()
@@ -55,35 +53,37 @@ def interrupted(work: Callable[[], Awaitable[object]], *at: float) -> float:
 
 
 @pytest.mark.parametrize(("at", "end", "ended"), [((5,), 10, ["a"]), ((5, 6), 6, []), ((15,), 20, ["a", "b"])])
-def test_a_part_is_finished_and_no_other_is_begun(at: tuple[float, ...], end: float, ended: list[str]) -> None:
-    log = Log()
+def test_interruption_finishes_the_running_part_and_starts_no_other(
+    at: tuple[float, ...], end: float, ended: list[str]
+) -> None:
+    log = PartLog()
 
-    async def one_after_the_other() -> None:
+    async def run_sequentially() -> None:
         for name in "abc":
             await atomic(partial(log.part, name))
 
-    assert interrupted(one_after_the_other, *at) == end
+    assert run_interrupted(run_sequentially, *at) == end
     assert log.ended == ended
-    assert "c" not in log.begun
+    assert "c" not in log.started
 
 
 @pytest.mark.parametrize(("at", "end", "ended"), [((5,), 10, ["a", "b"]), ((5, 6), 6, [])])
-def test_those_that_run_are_finished_and_those_that_wait_are_not_begun(
+def test_interruption_finishes_running_parts_and_skips_queued_parts(
     at: tuple[float, ...], end: float, ended: list[str]
 ) -> None:
-    log = Log()
+    log = PartLog()
 
     async def two_at_a_time() -> None:
-        places = asyncio.Semaphore(2)
+        slots = asyncio.Semaphore(2)
 
         async def one(name: str) -> None:
-            async with places:
+            async with slots:
                 await atomic(partial(log.part, name))
 
         await side_by_side(partial(one, name) for name in "abcd")
 
-    assert interrupted(two_at_a_time, *at) == end
-    assert (log.begun, log.ended) == (["a", "b"], ended)
+    assert run_interrupted(two_at_a_time, *at) == end
+    assert (log.started, log.ended) == (["a", "b"], ended)
 
 
 @pytest.mark.parametrize(
@@ -95,28 +95,26 @@ def test_those_that_run_are_finished_and_those_that_wait_are_not_begun(
         ((25, 26), 26, ["a", "b"]),
     ],
 )
-def test_what_has_begun_is_brought_to_the_end_that_all_have_in_common(
-    at: tuple[float, ...], end: float, ended: list[str]
-) -> None:
-    log = Log()
-    begun: list[str] = []
+def test_final_step_runs_after_an_interruption(at: tuple[float, ...], end: float, ended: list[str]) -> None:
+    log = PartLog()
+    started: list[str] = []
 
     async def one(name: str) -> None:
         await log.part(name)
-        begun.append(name)
+        started.append(name)
 
     async def begin() -> None:
         for name in "ab":
             await atomic(partial(one, name))
 
     async def finish() -> None:
-        await log.part("end of " + "".join(begun))
+        await log.part("end of " + "".join(started))
 
-    assert interrupted(partial(finished, begin, finish), *at) == end
+    assert run_interrupted(partial(finished, begin, finish), *at) == end
     assert log.ended == ended
 
 
-def test_what_is_not_interrupted_gives_what_its_parts_give() -> None:
+def test_concurrent_parts_return_their_results_in_order() -> None:
     async def double(number: int) -> int:
         await asyncio.sleep(3 - number)
         return 2 * number
@@ -140,5 +138,5 @@ def test_a_driver_reports_the_change_that_it_finishes_after_an_interruption(
     performs = driver_for(topology_of(params)).perform
     first, second = (Action(PRUNE, name, "not_desired", "a") for name in "bc")
     reported: dict[Action, Outcome] = {}
-    assert interrupted(lambda: performs((first, second), [], reported.__setitem__), 5) == 10
+    assert run_interrupted(lambda: performs((first, second), [], reported.__setitem__), 5) == 10
     assert reported == {first: Done()}

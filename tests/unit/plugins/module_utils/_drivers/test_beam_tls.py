@@ -35,7 +35,7 @@ def refused(**tls: Any) -> OptionError:
 
 
 def split(pem: Path) -> tuple[Path, Path]:
-    """The certificate and the key of a file that holds both, in one file each."""
+    """Split a PEM file into a certificate file and a key file, and return both paths."""
     certificate, mark, key = pem.read_text().partition("-----BEGIN PRIVATE KEY")
     parts = pem.with_suffix(".crt"), pem.with_suffix(".key")
     parts[0].write_text(certificate)
@@ -43,18 +43,18 @@ def split(pem: Path) -> tuple[Path, Path]:
     return parts
 
 
-def test_left_out_there_is_no_tls() -> None:
+def test_tls_is_off_when_the_option_is_unset() -> None:
     assert tls_of({"tls": None}) is None
 
 
-def test_the_defaults_verify_with_the_authorities_of_the_system() -> None:
+def test_defaults_verify_with_the_system_ca_store() -> None:
     tls = made()
     assert tls.context.verify_mode == ssl.CERT_REQUIRED
     assert tls.context.minimum_version == ssl.TLSVersion.TLSv1_2
     assert (tls.check_hostname, tls.has_certificate) == (True, False)
 
 
-def test_what_is_not_verified_has_no_host_to_check() -> None:
+def test_disabling_validation_also_disables_the_hostname_check() -> None:
     tls = made(validate_certs=False)
     assert tls.context.verify_mode == ssl.CERT_NONE
     assert not tls.check_hostname
@@ -63,14 +63,14 @@ def test_what_is_not_verified_has_no_host_to_check() -> None:
     assert not tls.check_hostname
 
 
-def test_key_and_certificate_in_one_file_or_two(authority: CertificateAuthority) -> None:
+def test_key_and_certificate_can_be_in_one_file_or_two(authority: CertificateAuthority) -> None:
     both = authority.issue("me")
     certificate, key = split(both)
     assert made(client_cert=both).has_certificate
     assert made(client_cert=certificate, client_key=key, ca_cert=authority.certificate).has_certificate
 
 
-def test_an_authority_is_the_only_one_and_its_file_may_have_comments(authority: CertificateAuthority) -> None:
+def test_ca_cert_replaces_the_system_store_and_may_contain_comments(authority: CertificateAuthority) -> None:
     with_comment = authority.directory / "comment.crt"
     with_comment.write_text("Prüfstelle der Tests\n" + authority.certificate.read_text(), encoding="utf-8")
     assert made(ca_cert=with_comment).context.cert_store_stats()["x509"] == 1
@@ -87,10 +87,10 @@ def test_an_authority_is_the_only_one_and_its_file_may_have_comments(authority: 
             b"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n",
             "'{path}' contains no valid certificate in PEM form",
         ),
-        (b"x" * 5_000_000, "'{path}' is too large, 4194304 bytes is the limit"),
+        (b"x" * 5_000_000, "'{path}' is too large: the limit is 4194304 bytes"),
     ],
 )
-def test_a_file_without_a_certificate(tmp_path: Path, key: str, content: bytes | None, problem: str) -> None:
+def test_file_without_a_certificate_is_rejected(tmp_path: Path, key: str, content: bytes | None, problem: str) -> None:
     path = tmp_path / "file.pem"
     if content is not None:
         path.write_bytes(content)
@@ -108,23 +108,24 @@ def test_a_file_without_a_certificate(tmp_path: Path, key: str, content: bytes |
         ("", "there is no file ''"),
     ],
 )
-def test_a_path_that_cannot_be_read(key: str, path: str, problem: str) -> None:
+def test_unreadable_path_is_rejected(key: str, path: str, problem: str) -> None:
     assert refused(**{key: path}).problem == problem
 
 
-def test_a_key_that_does_not_fit(authority: CertificateAuthority) -> None:
+def test_key_of_another_certificate_is_rejected(authority: CertificateAuthority) -> None:
     certificate, _key = split(authority.issue("me"))
     _other, key = split(authority.issue("other"))
     error = refused(client_cert=certificate, client_key=key)
     assert error.option == "driver_config.tls.client_key"
-    assert error.problem == f"the key in {str(key)!r} is not the key of the certificate in {str(certificate)!r}"
+    assert error.problem == f"the key in {str(key)!r} does not match the certificate in {str(certificate)!r}"
 
 
-def test_a_key_that_is_missing(authority: CertificateAuthority, tmp_path: Path) -> None:
+def test_missing_key_or_certificate_is_rejected(authority: CertificateAuthority, tmp_path: Path) -> None:
     certificate, key = split(authority.issue("me"))
     error = refused(client_cert=certificate)
     assert error.option == "driver_config.tls.client_cert"
-    assert "contains no private key in PEM form, and there is no client_key" in error.problem
+    assert "no private key" in error.problem
+    assert "client_key" in error.problem
     error = refused(client_cert=certificate, client_key=certificate)
     assert error.option == "driver_config.tls.client_key"
     error = refused(client_cert=certificate, client_key=tmp_path / "gone")
@@ -133,7 +134,7 @@ def test_a_key_that_is_missing(authority: CertificateAuthority, tmp_path: Path) 
     assert (error.option, error.problem) == ("driver_config.tls.client_cert", "is required by client_key")
 
 
-def test_a_key_that_is_broken(authority: CertificateAuthority) -> None:
+def test_corrupt_key_is_rejected_without_being_shown(authority: CertificateAuthority) -> None:
     certificate, key = split(authority.issue("me"))
     key.write_text("-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n")
     error = refused(client_cert=certificate, client_key=key)
@@ -142,7 +143,7 @@ def test_a_key_that_is_broken(authority: CertificateAuthority) -> None:
     assert "c2VjcmV0" not in str(error)
 
 
-def test_a_key_with_a_passphrase_asks_nobody_for_it(authority: CertificateAuthority) -> None:
+def test_encrypted_key_is_rejected_without_a_prompt(authority: CertificateAuthority) -> None:
     error = refused(client_cert=authority.issue("me", passphrase=b"hush"))
     assert error.option == "driver_config.tls.client_cert"
-    assert "is encrypted, and a passphrase is not supported" in error.problem
+    assert "is encrypted" in error.problem

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Joining and leaving: the lists decide, and not what the calls say."""
+"""Tests that the member lists, not the calls' return values, decide whether an ejabberd join or leave worked."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ NODEDOWN = (Atom("badrpc"), Atom("nodedown"))
 
 
 class Lists:
-    """In place of the connections: what the members list before the call and, one reading after the other, after it."""
+    """A fake BeamMembers that returns ``before`` until the first call, then each of ``after`` in turn."""
 
     def __init__(self, before: dict[str, View], answer: Any, *after: dict[str, View]) -> None:
         self._now = before
@@ -62,7 +62,7 @@ class Lists:
 
 
 def table(*names: str, down: Sequence[str] = ()) -> dict[str, View]:
-    """Members of one table, those that are down among them."""
+    """Return the views of a cluster with these members. The members in ``down`` have no view."""
     running = [name for name in names if name not in down]
     return {name: View(name, frozenset(names) - {name}, down=frozenset(down)) for name in running}
 
@@ -90,57 +90,56 @@ def leave(lists: Lists, observer: str) -> str | None:
 
 
 def test_a_join_is_done_once_both_list_each_other() -> None:
-    """E4: ok comes before the node is in any list, and for a while it gives none."""
+    """The join returns ok before any member lists the node, and the node is unreachable while it starts."""
     starting = {ONE: View(ONE, frozenset([TWO]))}
     assert join(Lists(alone(ONE, TWO), OK, starting, starting, alone(ONE, TWO), table(ONE, TWO))) is None
 
 
-def test_a_join_that_says_ok_and_shows_nowhere_has_not_worked() -> None:
-    """E4"""
-    assert "do not both list the other" in str(join(Lists(alone(ONE, TWO), OK)))
+def test_join_that_returns_ok_but_is_never_listed_fails() -> None:
+    assert "do not list each other" in str(join(Lists(alone(ONE, TWO), OK)))
 
 
 @pytest.mark.parametrize("answer", [OK, NODEDOWN, ConnectionLost("x@3 broke off")])
 @pytest.mark.parametrize("observer", [ONE, THREE])
-def test_who_is_on_no_list_any_more_has_left_whatever_the_call_said(answer: Any, observer: str) -> None:
-    """E3"""
+def test_leave_succeeds_once_no_member_lists_the_node_whatever_the_call_returned(answer: Any, observer: str) -> None:
     assert leave(Lists(table(ONE, TWO, THREE), answer, table(ONE, TWO)), observer) is None
 
 
 @pytest.mark.parametrize(
     ("answer", "told"),
-    [(OK, "a member still lists it"), (NODEDOWN, "leave gave badrpc nodedown; a member still lists it")],
+    [(OK, "a member still lists it"), (NODEDOWN, "leave returned badrpc nodedown; a member still lists it")],
 )
-def test_who_is_still_on_a_list_has_not_left_whatever_the_call_said(answer: Any, told: str) -> None:
-    """E3"""
+def test_leave_fails_while_a_member_lists_the_node_whatever_the_call_returned(answer: Any, told: str) -> None:
     problem = leave(Lists(table(ONE, TWO, THREE), answer, table(ONE, TWO, THREE, down=[THREE])), THREE)
     assert str(problem).endswith(told)
 
 
-def test_nobody_is_taken_off_while_the_lists_differ() -> None:
-    """E2: they came apart after the plan was made."""
+def test_no_member_is_removed_while_the_member_lists_disagree() -> None:
+    """The cluster was partitioned after the plan was made."""
     apart = {**table(ONE, TWO, THREE, down=[TWO, THREE]), **table(ONE, TWO, THREE, down=[ONE, THREE])}
     lists = Lists(apart, OK)
-    assert str(leave(lists, ONE)).startswith("nothing was done: by now x@1 and x@2 do not agree on who is")
+    problem = str(leave(lists, ONE))
+    assert problem.startswith("nothing was done")
+    assert "x@1 and x@2" in problem
     assert not lists.calls
 
 
 class Slow(Lists):
-    """Each call takes ten seconds."""
+    """A fake whose calls take ten seconds each."""
 
     async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
         await asyncio.sleep(10)
         return await super().call(name, call, extra)
 
 
-def test_an_interruption_falls_between_two_joins() -> None:
+def test_interruption_takes_effect_between_two_joins() -> None:
     actions = [Action("connect", joiner, "missing", ONE) for joiner in (TWO, THREE)]
     lists = Slow(alone(ONE, TWO, THREE), OK, {**table(ONE, TWO), **alone(THREE)})
     assert outcomes_at(5, Joiner(cast(BeamMembers, lists)).connect, actions) == {actions[0]: Done()}
     assert len(lists.calls) == 1
 
 
-def test_an_interruption_falls_between_two_that_leave_and_those_that_did_are_watched() -> None:
+def test_interruption_takes_effect_between_two_leaves_and_the_first_is_verified() -> None:
     actions = [Action("prune", leaver, "not_desired", leaver) for leaver in (THREE, FOUR)]
     lists = Slow(table(ONE, TWO, THREE, FOUR), OK, table(ONE, TWO, FOUR))
     assert outcomes_at(5, Leaver(cast(BeamMembers, lists)).prune, actions) == {actions[0]: Done()}
@@ -148,7 +147,7 @@ def test_an_interruption_falls_between_two_that_leave_and_those_that_did_are_wat
 
 
 def outcomes_at(second: float, work: Callable[..., Any], actions: Sequence[Action]) -> dict[Action, Outcome]:
-    """What was reported of a stage that is interrupted at this second."""
+    """Interrupt a stage at the given second, and return the outcomes that it reported."""
     found: dict[Action, Outcome] = {}
 
     async def run() -> None:

@@ -6,12 +6,12 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import own_mfa
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.mfa import parse_mfa
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 
 @pytest.mark.parametrize("value", [["net_kernel"], ["m", "f", "args"], ["m", "", []], [1, "f", []], ["m", "f", [], []]])
-def test_what_is_no_mfa_is_said(value: list[Any]) -> None:
+def test_malformed_custom_function_is_rejected(value: list[Any]) -> None:
     with pytest.raises(OptionError, match=r"\[module, function, \[args\]\]") as error:
-        own_mfa("connect", value)
+        parse_mfa("connect", value)
     assert error.value.option == "connect"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a member's answer says of a member table."""
+"""Tests of detecting a RabbitMQ or Mnesia member table on an Erlang node."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
     MNESIA,
     RABBITMQ,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import table_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.table_probe import parse_table
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.view import StateQuery
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
@@ -36,17 +36,17 @@ STATIC = {
         (Atom("unknown"), TableReport(RABBITMQ, None)),
     ],
 )
-def test_the_answers_that_there_are(answer, table) -> None:
-    assert table_in(answer) == table
+def test_valid_probe_reply_is_parsed_into_a_table_report(answer, table) -> None:
+    assert parse_table(answer) == table
 
 
 @pytest.mark.parametrize("answer", [None, 1, Atom("true"), b"mnesia", [1], (Atom("mnesia"),), [Atom("a\nb")]])
-def test_any_other_answer_is_none(answer) -> None:
+def test_malformed_probe_reply_is_an_error(answer) -> None:
     with pytest.raises(UnreachableError):
-        table_in(answer)
+        parse_table(answer)
 
 
-def test_a_mesh_alone_is_not_asked_for_tables() -> None:
+def test_mesh_only_skips_the_member_table_probe() -> None:
     for mesh_only in (False, True):
         asked = StateQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
         assert (b"rabbit" in asked) != mesh_only
@@ -61,7 +61,7 @@ def test_a_mesh_alone_is_not_asked_for_tables() -> None:
         ("list_nodes", ["my", "list", []]),
     ],
 )
-def test_a_function_of_the_users_own_is_not_done_by_link(option, function) -> None:
+def test_custom_function_is_not_treated_as_a_link_operation(option, function) -> None:
     everything = {"connect", "disconnect", "list_nodes"}
     assert driver_for(topology_of(STATIC)).rules.by_link == everything
     assert driver_for(topology_of({**STATIC, option: function})).rules.by_link == everything - {option}

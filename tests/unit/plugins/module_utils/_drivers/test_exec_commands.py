@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.commands import (
     OBSERVER,
     OBSERVER_AND_NODE,
-    template_of,
+    parse_template,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
 from hypothesis import given
@@ -19,10 +19,10 @@ VALUES = {"observer": "web1", "observer_address": "10.0.0.1", "node": "web2", "n
 
 
 def filled(*words, **values):
-    return template_of("connect", ["echo", *words], OBSERVER_AND_NODE).fill({**VALUES, **values})[1:]
+    return parse_template("connect", ["echo", *words], OBSERVER_AND_NODE).fill({**VALUES, **values})[1:]
 
 
-def test_values_stay_inside_their_words() -> None:
+def test_placeholder_values_stay_inside_their_argument() -> None:
     assert filled("-a={observer_address}:7373", "{node}", "[{node_address}]:7946", "") == [
         "-a=10.0.0.1:7373",
         "web2",
@@ -42,12 +42,12 @@ def test_values_stay_inside_their_words() -> None:
 
 
 @pytest.mark.parametrize(("word", "expected"), [("{{node}}", "{node}"), ("{{{node}}}", "{web2}"), ("a}}{{", "a}{")])
-def test_doubled_braces_are_braces(word, expected) -> None:
+def test_doubled_braces_become_literal_braces(word, expected) -> None:
     assert filled(word) == [expected]
 
 
 @given(st.text(alphabet=string.printable, max_size=20))
-def test_any_word_can_be_written(word) -> None:
+def test_any_literal_argument_can_be_escaped(word) -> None:
     assert filled(word.replace("{", "{{").replace("}", "}}")) == [word]
 
 
@@ -59,7 +59,7 @@ def test_any_word_can_be_written(word) -> None:
         (
             ["echo", "{nodes}"],
             "list_nodes[1]",
-            "'{nodes}' is not a placeholder here (there are {observer} {observer_addr",
+            "'{nodes}' is not a placeholder here (valid: {observer} {observer_addr",
         ),
         (["echo", "{node}"], "list_nodes[1]", "'{node}' is not a placeholder here"),
         (["echo", "{}"], "list_nodes[1]", "'{}' is not a placeholder"),
@@ -67,23 +67,23 @@ def test_any_word_can_be_written(word) -> None:
         (["echo", "{observer.__class__}"], "list_nodes[1]", "'{observer.__class__}' is not a placeholder"),
         (["echo", "{observer!r}"], "list_nodes[1]", "'{observer!r}' is not a placeholder"),
         (["echo", "{observer:>9}"], "list_nodes[1]", "'{observer:>9}' is not a placeholder"),
-        (["echo", "a{"], "list_nodes[1]", "there is a single brace"),
-        (["echo", "a}b"], "list_nodes[1]", "there is a single brace"),
-        (["echo", "{observer"], "list_nodes[1]", "there is a single brace"),
+        (["echo", "a{"], "list_nodes[1]", "unmatched brace"),
+        (["echo", "a}b"], "list_nodes[1]", "unmatched brace"),
+        (["echo", "{observer"], "list_nodes[1]", "unmatched brace"),
         (["echo", 7], "list_nodes[1]", "7 is not a string: quote it"),
         (["echo", None], "list_nodes[1]", "None is not a string"),
-        (["echo", {"observer": None}], "list_nodes[1]", "YAML makes a dictionary of {observer}: quote it"),
+        (["echo", {"observer": None}], "list_nodes[1]", "YAML reads {observer} as a dictionary"),
         (["echo", ["observer"]], "list_nodes[1]", "a list or dictionary is not a string"),
         (["echo", "a\0b"], "list_nodes[1]", "NUL"),
         ([""], "list_nodes[0]", "not the name or the path of a program"),
         (["{observer}"], "list_nodes[0]", "not the name or the path of a program"),
         (["no-such-program-here", "x"], "list_nodes[0]", "no program 'no-such-program-here' exists"),
-        (["serf members -token=x"], "list_nodes[0]", "no program 'serf' exists where the module runs: a command is"),
+        (["serf members -token=x"], "list_nodes[0]", "list of arguments, such as"),
     ],
 )
-def test_what_is_wrong_is_told_by_option_and_value(words, option, said) -> None:
+def test_invalid_command_is_reported_with_its_option_and_value(words, option, said) -> None:
     with pytest.raises(OptionError) as caught:
-        template_of("list_nodes", words, OBSERVER)
+        parse_template("list_nodes", words, OBSERVER)
     assert caught.value.option == option
     assert said in str(caught.value)
     assert "token" not in str(caught.value)
@@ -108,20 +108,21 @@ def test_what_is_wrong_is_told_by_option_and_value(words, option, said) -> None:
         "é",
     ],
 )
-def test_a_value_never_becomes_an_option_or_more_than_a_word(value) -> None:
+def test_value_that_looks_like_an_option_or_shell_syntax_is_rejected(value) -> None:
     with pytest.raises(UnreachableError, match="is not allowed as the value of {node_address}"):
         filled("{node_address}", node_address=value)
 
 
-def test_an_address_that_nobody_knows() -> None:
+def test_placeholder_without_a_known_address_is_an_error() -> None:
     with pytest.raises(UnreachableError) as caught:
         filled("{node_address}", node_address=None)
-    assert caught.value.reason == "connect needs {node_address}, and discovery gives web2 no address"
-    with pytest.raises(UnreachableError, match="gives web1 no address"):
+    assert "{node_address}" in caught.value.reason
+    assert "no address for web2" in caught.value.reason
+    with pytest.raises(UnreachableError, match="no address for web1"):
         filled("{observer_address}", observer_address=None)
     assert filled("{node}", node_address=None) == ["web2"]
 
 
-def test_messages_name_the_program_only() -> None:
-    template = template_of("connect", ["/bin/echo", "secret"], OBSERVER_AND_NODE)
+def test_command_label_shows_the_program_and_hides_the_arguments() -> None:
+    template = parse_template("connect", ["/bin/echo", "secret"], OBSERVER_AND_NODE)
     assert template.label == "connect (echo)"

@@ -27,7 +27,9 @@ def listings(**names: str) -> dict[str, ListedNames]:
         (listings(a="x"), False),
     ],
 )
-def test_nobody_lists_anyone_that_discovery_lists(found: dict[str, ListedNames], expected: bool) -> None:
+def test_foreign_names_are_detected_when_no_member_lists_a_discovered_node(
+    found: dict[str, ListedNames], expected: bool
+) -> None:
     assert lists_only_foreign_names(found, AB) is expected
 
 
@@ -37,22 +39,22 @@ def test_nobody_lists_anyone_that_discovery_lists(found: dict[str, ListedNames],
         (listings(a="abx", b="ax"), {"b": {"x"}}),
         (listings(a="abxy", b="axy"), {"b": {"x", "y"}}),
         (listings(a="ab", b="a"), {"b": set()}),
-        # Systems whose listings leave oneself out, and one that lists nobody
+        # Systems whose members do not list themselves, and a member with an empty list
         (listings(a="bx", b="ax"), {}),
         (listings(a="ab", b=""), {}),
     ],
 )
-def test_who_does_not_list_itself_although_others_do(
+def test_member_that_does_not_list_itself_is_detected_as_renamed(
     found: dict[str, ListedNames], expected: dict[str, set[str]]
 ) -> None:
     assert find_renamed(found, AB) == expected
 
 
-def test_whom_it_reports_unreachable_it_is_not() -> None:
+def test_down_peer_is_not_a_candidate_name_for_a_renamed_member() -> None:
     found = {**listings(a="abxy"), "b": ListedNames(frozenset("axy"), down=frozenset("y"))}
     assert find_renamed(found, AB) == {"b": {"x"}}
 
 
 @pytest.mark.parametrize(("candidates", "own"), [("x", "x"), ("xy", None), ("", None)])
-def test_the_other_name_is_told_where_it_can_only_be_one(candidates: str, own: str | None) -> None:
+def test_other_name_is_reported_only_if_there_is_one_candidate(candidates: str, own: str | None) -> None:
     assert renamed_problem(frozenset(candidates)).answers_as == own

@@ -10,8 +10,8 @@ import sys
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import (
     ListedNames,
-    in_one_line,
-    reader_of,
+    parser_for,
+    to_one_line,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     MissingLibraryError,
@@ -33,15 +33,15 @@ NAMES = {"format": "json", "path": "members[*].name", "down_path": None, "unsett
 
 def read(config, output):
     output = output if isinstance(output, bytes) else json.dumps(output).encode()
-    return reader_of(config)(output)
+    return parser_for(config)(output)
 
 
-def test_lines() -> None:
+def test_line_format_yields_one_name_per_line() -> None:
     assert read(LINES, b"web1\n\n  web2 \r\n10.0.0.3") == ListedNames(frozenset({"web1", "web2", "10.0.0.3"}))
     assert read(LINES, b"") == read(LINES, b"\n \n") == ListedNames(frozenset())
 
 
-def test_json() -> None:
+def test_json_format_yields_alive_down_and_unsettled_names() -> None:
     members = [{"name": f"web{n}", "status": status} for n, status in enumerate(("alive", "failed", "left", "leaving"))]
     expected = ListedNames(frozenset({"web0", "web1", "web3"}), frozenset({"web1"}), frozenset({"web3"}))
     assert read(SERF, {"members": members}) == read(SERF, {"members": members[::-1]}) == expected
@@ -51,29 +51,29 @@ def test_json() -> None:
 @pytest.mark.parametrize(
     ("config", "output", "said"),
     [
-        (LINES, b"web1\n-rf\n", "list_nodes gave '-rf', which is not the name of a node"),
+        (LINES, b"web1\n-rf\n", "list_nodes printed '-rf', which is not a valid node name"),
         (LINES, b"web1 alive\n", "'web1 alive'"),
-        (LINES, b"{{ lookup('pipe', 'id') }}", "which is not the name of a node"),
+        (LINES, b"{{ lookup('pipe', 'id') }}", "which is not a valid node name"),
         (LINES, b"web\x1b[31m1", "'web\\x1b[31m1'"),
         (LINES, b"\xff\xfe", "not UTF-8"),
-        (LINES, "wéb".encode(), "which is not the name of a node"),
-        (LINES, b"x" * 300, "xxx', which is not the name of a node"),
-        (NAMES, b"", "list_nodes printed no JSON: Expecting value in line 1"),
-        (NAMES, b'{"members": [', "list_nodes printed no JSON"),
+        (LINES, "wéb".encode(), "which is not a valid node name"),
+        (LINES, b"x" * 300, "xxx', which is not a valid node name"),
+        (NAMES, b"", "list_nodes printed invalid JSON: Expecting value in line 1"),
+        (NAMES, b'{"members": [', "list_nodes printed invalid JSON"),
         (NAMES, b"[" * 100_000, "nested too deeply"),
         (NAMES, b"9" * 10_000, "numbers too long"),
         (NAMES, {"nodes": []}, "driver_config.path finds nothing in the output of list_nodes"),
         (NAMES, {"members": None}, "driver_config.path finds nothing"),
-        pytest.param(SERF, {"members": None}, "driver_config.path finds nothing", id="E6: no member matches a filter"),
+        pytest.param(SERF, {"members": None}, "driver_config.path finds nothing", id="no member matches a filter"),
         (NAMES, [], "driver_config.path finds nothing"),
-        (NAMES, {"members": [{"name": 7}]}, "list_nodes gave a value of type int, which is not the name of a node"),
+        (NAMES, {"members": [{"name": 7}]}, "list_nodes printed a value of type int, which is not a valid node name"),
         (NAMES, {"members": [{"name": "\ud800"}]}, "'\\ud800'"),
-        ({**NAMES, "path": "members[0].name"}, {"members": [{"name": "a"}]}, "gives no list of strings"),
+        ({**NAMES, "path": "members[0].name"}, {"members": [{"name": "a"}]}, "does not match a list of strings"),
         ({**NAMES, "path": "sort(members)"}, {"members": {}}, "driver_config.path failed on the output"),
         ({**NAMES, "down_path": "gone"}, {"members": []}, "driver_config.down_path finds nothing"),
     ],
 )
-def test_what_is_no_view_is_never_an_empty_one(config, output, said) -> None:
+def test_invalid_output_is_an_error_and_not_an_empty_view(config, output, said) -> None:
     with pytest.raises(UnreachableError) as caught:
         read(config, output)
     assert said in caught.value.reason
@@ -82,7 +82,7 @@ def test_what_is_no_view_is_never_an_empty_one(config, output, said) -> None:
 
 
 @given(st.binary(max_size=200))
-def test_any_output_is_a_view_or_a_failed_one(output) -> None:
+def test_random_output_parses_or_raises_unreachable_error(output) -> None:
     for config in (LINES, NAMES, SERF):
         with contextlib.suppress(UnreachableError):
             assert isinstance(read(config, output), ListedNames)
@@ -100,21 +100,21 @@ def test_any_output_is_a_view_or_a_failed_one(output) -> None:
         ({**SERF, "path": "(" * 3000 + "a" + ")" * 3000}, "path", "is nested too deeply"),
     ],
 )
-def test_options_that_cannot_work(config, option, said) -> None:
+def test_invalid_output_options_are_rejected(config, option, said) -> None:
     with pytest.raises(OptionError) as caught:
-        reader_of(config)
+        parser_for(config)
     assert caught.value.option == f"driver_config.{option}"
     assert said in str(caught.value)
 
 
-def test_jmespath_is_needed_for_json_alone(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_jmespath_is_required_only_for_the_json_format(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "jmespath", None)
     assert read(LINES, b"web1") == ListedNames(frozenset({"web1"}))
     with pytest.raises(MissingLibraryError, match="jmespath"):
-        reader_of(NAMES)
+        parser_for(NAMES)
 
 
-def test_a_complaint_in_one_line_is_short_and_printable() -> None:
-    assert in_one_line(b"\n  oops\x1b[0m \xff\n\n * more\n") == "oops?[0m � * more"
-    assert in_one_line(b"") == ""
-    assert len(in_one_line(b"x" * 5000)) == len(in_one_line(b"x\n" * 2000)) == 200
+def test_command_output_in_a_message_is_one_short_printable_line() -> None:
+    assert to_one_line(b"\n  oops\x1b[0m \xff\n\n * more\n") == "oops?[0m � * more"
+    assert to_one_line(b"") == ""
+    assert len(to_one_line(b"x" * 5000)) == len(to_one_line(b"x\n" * 2000)) == 200

@@ -28,7 +28,7 @@ CHALLENGE = 0x01020304
 NAMED = b"snamed:" + struct.pack(">H", 15) + b"x1y2z@127.0.0.1" + struct.pack(">I", 77)
 
 
-def new(own_name: str | None = None) -> Handshake:
+def new_handshake(own_name: str | None = None) -> Handshake:
     return Handshake(PEER, WHERE, COOKIE, own_name)
 
 
@@ -41,12 +41,12 @@ def digest(cookie: str, challenge: int) -> bytes:
 
 
 def acknowledgement(reply: bytes, cookie: str = COOKIE) -> bytes:
-    (ours,) = struct.unpack_from(">I", reply, 3)
-    return b"a" + digest(cookie, ours)
+    (our_challenge,) = struct.unpack_from(">I", reply, 3)
+    return b"a" + digest(cookie, our_challenge)
 
 
-def test_the_peer_names_us() -> None:
-    handshake = new()
+def test_peer_assigns_our_node_name_when_none_is_set() -> None:
+    handshake = new_handshake()
     first = handshake.start()
     tag, flags, creation, size = struct.unpack_from(">cQIH", first, 2)
     assert (tag, creation, first[17:]) == (b"N", 0, b"127.0.0.1")
@@ -64,8 +64,8 @@ def test_the_peer_names_us() -> None:
 
 
 @pytest.mark.parametrize("status", [b"sok", b"sok_simultaneous"])
-def test_a_name_of_our_own(status: bytes) -> None:
-    handshake = new("me@127.0.0.1")
+def test_handshake_uses_the_configured_node_name(status: bytes) -> None:
+    handshake = new_handshake("me@127.0.0.1")
     first = handshake.start()
     _tag, flags, creation, _size = struct.unpack_from(">cQIH", first, 2)
     assert first[17:] == b"me@127.0.0.1"
@@ -76,7 +76,7 @@ def test_a_name_of_our_own(status: bytes) -> None:
     assert (handshake.done, handshake.own_name) == (True, "me@127.0.0.1")
 
 
-def test_frames_over_tls_have_a_longer_length() -> None:
+def test_frames_over_tls_have_a_four_byte_length_prefix() -> None:
     handshake = Handshake(PEER, WHERE, COOKIE, None, length_bytes=4)
     first = handshake.start()
     assert first[:4] == (len(first) - 4).to_bytes(4, "big")
@@ -84,8 +84,8 @@ def test_frames_over_tls_have_a_longer_length() -> None:
     assert handshake.feed(challenge_from(PEER))[:5] == b"\x00\x00\x00\x15r"
 
 
-def test_we_are_hidden_and_want_whole_messages() -> None:
-    _tag, flags = struct.unpack_from(">cQ", new().start(), 2)
+def test_flags_request_a_hidden_node_without_atom_cache_or_fragments() -> None:
+    _tag, flags = struct.unpack_from(">cQ", new_handshake().start(), 2)
     assert not flags & (1 | 1 << 13 | 1 << 23)
 
 
@@ -97,23 +97,23 @@ def test_we_are_hidden_and_want_whole_messages() -> None:
         (None, [b"snot_allowed"], HandshakeRefused, r"\(not_allowed\)"),
         (None, [b"sok"], GarbledAnswer, "status"),
         ("me@127.0.0.1", [NAMED], GarbledAnswer, "status"),
-        (None, [NAMED[:-1]], GarbledAnswer, "cut off"),
-        (None, [b"snamed:"], GarbledAnswer, "cut off"),
-        (None, [b"snamed:\x00\x00\x00\x00\x00\x00"], GarbledAnswer, "cut off"),
+        (None, [NAMED[:-1]], GarbledAnswer, "truncated"),
+        (None, [b"snamed:"], GarbledAnswer, "truncated"),
+        (None, [b"snamed:\x00\x00\x00\x00\x00\x00"], GarbledAnswer, "truncated"),
         (None, [b"shello"], GarbledAnswer, "status"),
         (None, [b""], GarbledAnswer, "status"),
         (None, [b"HTTP/1.1 400 Bad Request"], GarbledAnswer, "check address and port"),
         (None, [NAMED, challenge_from("app@10.0.0.2")], WrongNode, "answers as 'app@10.0.0.2'"),
-        (None, [NAMED, challenge_from(PEER)[:-1]], GarbledAnswer, "cut off"),
+        (None, [NAMED, challenge_from(PEER)[:-1]], GarbledAnswer, "truncated"),
         (None, [NAMED, b"n" + bytes(30)], GarbledAnswer, "challenge"),
-        (None, [NAMED, challenge_from(PEER), b"a" + bytes(16)], CookieRejected, "check driver_config.cookie"),
+        (None, [NAMED, challenge_from(PEER), b"a" + bytes(16)], CookieRejected, "driver_config.cookie"),
         (None, [NAMED, challenge_from(PEER), b"a" + bytes(15)], GarbledAnswer, "acknowledgement"),
     ],
 )
-def test_what_the_peer_refuses_is_told(
+def test_failed_handshake_raises_the_matching_error_without_the_cookie(
     own_name: str | None, frames: list[bytes], kind: type[UnreachableError], text: str
 ) -> None:
-    handshake = new(own_name)
+    handshake = new_handshake(own_name)
     handshake.start()
     for frame in frames[:-1]:
         handshake.feed(frame)
@@ -124,8 +124,8 @@ def test_what_the_peer_refuses_is_told(
     assert COOKIE not in caught.value.reason
 
 
-def test_closing_after_our_answer_is_a_rejected_cookie() -> None:
-    handshake = new()
+def test_close_after_the_challenge_reply_means_the_cookie_was_rejected() -> None:
+    handshake = new_handshake()
     assert handshake.on_close().__class__ is ConnectionLost
     handshake.feed(NAMED)
     assert handshake.on_close().__class__ is ConnectionLost
@@ -133,7 +133,7 @@ def test_closing_after_our_answer_is_a_rejected_cookie() -> None:
     assert handshake.on_close().__class__ is CookieRejected
 
 
-def test_a_cookie_that_no_node_can_have() -> None:
+def test_cookie_outside_latin_1_is_rejected_without_being_shown() -> None:
     with pytest.raises(CookieRejected) as caught:
         Handshake(PEER, WHERE, "crumb€", None)
     assert "crumb" not in str(caught.value)
@@ -141,8 +141,8 @@ def test_a_cookie_that_no_node_can_have() -> None:
 
 @settings(deadline=None)
 @given(st.lists(st.one_of(st.binary(max_size=60), st.just(NAMED), st.just(challenge_from(PEER))), max_size=5))
-def test_any_frames_are_refused_in_one_way(frames: list[bytes]) -> None:
-    handshake = new()
+def test_random_frames_never_complete_the_handshake(frames: list[bytes]) -> None:
+    handshake = new_handshake()
     with contextlib.suppress(UnreachableError):
         for frame in frames:
             handshake.feed(frame)

@@ -35,7 +35,7 @@ FUN = (
     "5864000D617070403132372E302E372E310000000900000000A92492D6"
 )
 
-# As term_to_binary/1 of OTP 25 writes them.
+# Recorded from term_to_binary/1 on OTP 25.
 RECORDED = {
     "atom": ("836400026F6B", Atom("ok")),
     "atom of latin-1": ("83640001E4", Atom("ä")),
@@ -79,7 +79,7 @@ RECORDED = {
     ),
     "fun": ("837000000045" + FUN, Fun(bytes.fromhex(FUN))),
 }
-# As the documentation of the format has them; no node of today writes them unasked.
+# Built from the format's documentation. Current nodes do not produce these forms by default.
 SPECIFIED = {
     "small atom of latin-1": ("837301E4", Atom("ä")),
     "long port": ("83787701610000000100000000" + "00000001", Port(Atom("a"), 1 << 32, 1)),
@@ -107,17 +107,17 @@ def test_each_form_is_decoded_and_survives_encoding(recorded: str, term: object)
         (ExportFun(Atom("a"), Atom("b"), 2), "83717701617701626102"),
     ],
 )
-def test_encoded_bytes(term: object, encoded: str) -> None:
+def test_terms_encode_to_the_expected_bytes(term: object, encoded: str) -> None:
     assert encode(term).hex() == encoded
 
 
-def test_an_atom_is_told_from_a_str_in_print_only() -> None:
+def test_atom_differs_from_str_only_in_repr() -> None:
     assert Atom("ok") == "ok"
     assert repr(Atom("ok")) == "Atom('ok')"
     assert hash(Atom("ok")) == hash("ok")
 
 
-def test_a_subclass_of_a_python_type_is_that_type() -> None:
+def test_subclass_of_int_is_encoded_as_an_integer() -> None:
     class Tagged(int):
         pass
 
@@ -146,9 +146,9 @@ def test_a_subclass_of_a_python_type_is_that_type() -> None:
         ImproperList((1,), []),
     ],
 )
-def test_what_is_no_term_is_not_encoded(no_term: object) -> None:
+def test_value_that_is_not_an_erlang_term_cannot_be_encoded(value: object) -> None:
     with pytest.raises(TermError):
-        encode(no_term)
+        encode(value)
 
 
 def nested(depth: int) -> object:
@@ -158,7 +158,7 @@ def nested(depth: int) -> object:
     return term
 
 
-def test_nesting_is_bounded_both_ways() -> None:
+def test_nesting_depth_is_limited_in_encoding_and_decoding() -> None:
     assert decode(encode(nested(MAX_DEPTH))) == nested(MAX_DEPTH)
     with pytest.raises(TermError):
         encode(nested(MAX_DEPTH + 1))
@@ -169,12 +169,12 @@ def test_nesting_is_bounded_both_ways() -> None:
             decode(b"\x83" + opening * 100_000 + b"\x6a" * 200_000)
 
 
-def test_a_chain_of_tails_is_bounded() -> None:
+def test_chain_of_list_tails_is_limited() -> None:
     with pytest.raises(TermError):
         decode(b"\x83" + b"\x6c\x00\x00\x00\x01\x6a" * 100_000 + b"\x6a")
 
 
-BOMBS = {
+MALFORMED = {
     "list": b"\x6c\xff\xff\xff\xff\x6a",
     "tuple": b"\x69\xff\xff\xff\xff\x6a",
     "map": b"\x74\xff\xff\xff\xff\x6a",
@@ -183,30 +183,30 @@ BOMBS = {
     "bitstring of no bytes": b"\x4d\x00\x00\x00\x00\x00",
     "string": b"\x6b\xff\xff",
     "large big": b"\x6f\xff\xff\xff\xff\x00",
-    "large big that is all there": b"\x6f\x00\x0f\x42\x40\x00" + b"\xff" * 1_000_000,
+    "complete integer above the size limit": b"\x6f\x00\x0f\x42\x40\x00" + b"\xff" * 1_000_000,
     "sign of a big": b"\x6e\x01\x02\x01",
     "fun": b"\x70\xff\xff\xff\xff",
-    "fun of less than nothing": b"\x70\x00\x00\x00\x00",
+    "fun with too small a size": b"\x70\x00\x00\x00\x00",
     "reference": b"\x5a\xff\xff\x77\x01a" + b"\x00" * 100,
     "compressed": b"\x50\x00\x00\x00\x01x",
     "atom that is not UTF-8": b"\x77\x01\xff",
     "atom of 256 characters": b"\x76\x01\x00" + b"x" * 256,
-    "float that is none": b"\x46\x7f\xf8\x00\x00\x00\x00\x00\x00",
-    "pid of a node that is no atom": b"\x58\x61\x01" + b"\x00" * 12,
-    "external fun whose arity is no byte": b"\x71\x77\x01a\x77\x01b\x6a\x6a",
-    "list of nothing with a tail": b"\x6c\x00\x00\x00\x00\x61\x01",
+    "float that is NaN": b"\x46\x7f\xf8\x00\x00\x00\x00\x00\x00",
+    "pid of a node that is not an atom": b"\x58\x61\x01" + b"\x00" * 12,
+    "external fun whose arity is not a byte": b"\x71\x77\x01a\x77\x01b\x6a\x6a",
+    "empty list with a tail": b"\x6c\x00\x00\x00\x00\x61\x01",
     "cached atom": b"\x52\x00",
     "nothing": b"",
 }
 
 
-@pytest.mark.parametrize("bomb", BOMBS.values(), ids=BOMBS)
-def test_what_lies_about_itself_is_an_error_at_once(bomb: bytes) -> None:
-    def explode() -> None:
+@pytest.mark.parametrize("bomb", MALFORMED.values(), ids=MALFORMED)
+def test_malformed_term_is_rejected_quickly(malformed: bytes) -> None:
+    def decode_malformed() -> None:
         with pytest.raises(TermError):
-            decode(b"\x83" + bomb)
+            decode(b"\x83" + malformed)
 
-    assert_cheap(explode, seconds=0.1)
+    assert_cheap(decode_malformed, seconds=0.1)
 
 
 def test_the_number_of_terms_is_bounded() -> None:
@@ -221,7 +221,7 @@ def test_the_number_of_terms_is_bounded() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"\x82\x6a", b"\x83\x6a\x6a", b"\x6a"])
-def test_it_is_one_whole_term_with_its_version(data: bytes) -> None:
+def test_data_must_be_one_complete_term_with_a_version_byte(data: bytes) -> None:
     with pytest.raises(TermError):
         decode(data)
 
@@ -255,11 +255,11 @@ terms = st.recursive(
 
 @settings(deadline=None)
 @given(terms)
-def test_every_term_survives(term: object) -> None:
+def test_every_term_survives_a_round_trip(term: object) -> None:
     assert decode(encode(term)) == term
 
 
-def decodes_or_says_why(data: bytes) -> None:
+def assert_decodes_or_raises_term_error(data: bytes) -> None:
     def read() -> None:
         with contextlib.suppress(TermError):
             decode(data)
@@ -269,32 +269,32 @@ def decodes_or_says_why(data: bytes) -> None:
 
 @settings(deadline=None)
 @given(st.binary(max_size=400))
-def test_any_bytes_are_a_term_or_a_term_error(data: bytes) -> None:
-    decodes_or_says_why(data)
-    decodes_or_says_why(b"\x83" + data)
+def test_random_bytes_decode_or_raise_term_error(data: bytes) -> None:
+    assert_decodes_or_raises_term_error(data)
+    assert_decodes_or_raises_term_error(b"\x83" + data)
 
 
 @settings(deadline=None)
 @given(terms, st.data())
-def test_a_damaged_term_is_a_term_or_a_term_error(term: object, data: st.DataObject) -> None:
+def test_damaged_term_decodes_or_raises_term_error(term: object, data: st.DataObject) -> None:
     damaged = bytearray(encode(term))
     for _hit in range(data.draw(st.integers(1, 4))):
         at = data.draw(st.integers(1, len(damaged) - 1))
         damaged[at : at + data.draw(st.integers(0, 2))] = data.draw(st.binary(max_size=3))
         if len(damaged) < 2:
             break
-    decodes_or_says_why(bytes(damaged))
+    assert_decodes_or_raises_term_error(bytes(damaged))
 
 
 @settings(deadline=None)
 @given(terms, st.data())
-def test_a_term_that_is_cut_off_is_a_term_error(term: object, data: st.DataObject) -> None:
+def test_truncated_term_raises_term_error(term: object, data: st.DataObject) -> None:
     encoded = encode(term)
     with pytest.raises(TermError):
         decode(encoded[: data.draw(st.integers(0, len(encoded) - 1))])
 
 
-def test_a_known_atom_that_is_cut_off_is_an_error() -> None:
+def test_truncated_atom_is_an_error_even_if_it_was_decoded_before() -> None:
     for whole in (encode(Atom("known")), bytes.fromhex("836400056b6e6f776e")):
         assert decode(whole) == "known"
         for size in range(len(whole)):
@@ -302,7 +302,7 @@ def test_a_known_atom_that_is_cut_off_is_an_error() -> None:
                 decode(whole[:size])
 
 
-def test_any_number_of_atoms_is_right() -> None:
+def test_many_distinct_atoms_decode_correctly_twice() -> None:
     names = [Atom(f"app@{number}") for number in range(10_000)]
     assert decode(encode(names)) == names
     assert decode(encode(names)) == names

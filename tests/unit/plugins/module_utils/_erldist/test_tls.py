@@ -6,7 +6,10 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import is_for, names_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import (
+    certificate_hosts,
+    matches_host,
+)
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -25,8 +28,8 @@ LABEL = st.text("abcdefghijklmnopqrstuvwxyz0123456789-", min_size=1, max_size=8)
         ("::1", "0:0:0:0:0:0:0:1"),
     ],
 )
-def test_what_fits(name: str, host: str) -> None:
-    assert is_for(["elsewhere.example.net", name], host)
+def test_certificate_name_matches_host(name: str, host: str) -> None:
+    assert matches_host(["elsewhere.example.net", name], host)
 
 
 @pytest.mark.parametrize(
@@ -51,20 +54,20 @@ def test_what_fits(name: str, host: str) -> None:
         ("10.0.0.2", "10.0.0.1"),
     ],
 )
-def test_what_does_not_fit(name: str, host: str) -> None:
-    assert not is_for([name], host)
+def test_certificate_name_does_not_match_other_host(name: str, host: str) -> None:
+    assert not matches_host([name], host)
 
 
-def test_no_name_fits_nothing() -> None:
-    assert not is_for([], "web1")
+def test_certificate_without_names_matches_no_host() -> None:
+    assert not matches_host([], "web1")
 
 
 @given(st.lists(LABEL, min_size=1, max_size=5), st.lists(LABEL, min_size=1, max_size=5))
-def test_only_the_same_name_or_its_first_label_as_a_wildcard(name: list[str], host: list[str]) -> None:
+def test_host_matches_only_its_own_name_or_a_first_label_wildcard(name: list[str], host: list[str]) -> None:
     if ".".join(name).replace(".", "").isdigit() or ".".join(host).replace(".", "").isdigit():
         return
-    assert is_for([".".join(name)], ".".join(host)) == (name == host)
-    assert is_for([".".join(["*", *name])], ".".join(host)) == (name == host[1:] and len(name) > 1)
+    assert matches_host([".".join(name)], ".".join(host)) == (name == host)
+    assert matches_host([".".join(["*", *name])], ".".join(host)) == (name == host[1:] and len(name) > 1)
 
 
 @pytest.mark.parametrize(
@@ -77,5 +80,5 @@ def test_only_the_same_name_or_its_first_label_as_a_wildcard(name: list[str], ho
         ({"subject": ((("commonName", "web1"),),), "subjectAltName": (("email", "a@b"),)}, ["web1"]),
     ],
 )
-def test_the_common_name_counts_only_where_there_is_no_other(certificate: dict[str, Any], names: list[str]) -> None:
-    assert names_of(certificate) == names
+def test_common_name_is_used_only_without_subject_alt_names(certificate: dict[str, Any], names: list[str]) -> None:
+    assert certificate_hosts(certificate) == names
