@@ -24,22 +24,22 @@ from tests.harness.waiting import wait_until
 
 
 @pytest.fixture(params=MODES)
-def five(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
+def five_nodes(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
     with beams(5, **MODES[request.param]) as nodes:
         yield nodes
 
 
-def test_isolated_nodes_form_a_mesh_and_a_prune_keeps_the_other_links(five: list[Beam]) -> None:
-    result = heal(five)
+def test_isolated_nodes_form_a_mesh_and_a_prune_keeps_the_other_links(five_nodes: list[Beam]) -> None:
+    result = heal(five_nodes)
     assert (result["changed"], result["converged"]) == (True, True)
-    assert is_whole(five)
-    assert result["islands"] == [sorted(node.name for node in five)]
-    assert heal(five)["changed"] is False
+    assert is_whole(five_nodes)
+    assert result["islands"] == [sorted(node.name for node in five_nodes)]
+    assert heal(five_nodes)["changed"] is False
 
-    forget(five)
-    *staying, stray = five
+    forget(five_nodes)
+    *staying, stray = five_nodes
     predicted = heal(staying, check=True)
-    assert is_whole(five), "check mode changes nothing"
+    assert is_whole(five_nodes), "check mode changes nothing"
     result = heal(staying)
     assert (result["changed"], result["converged"], result["refused"]) == (True, True, [])
     assert predicted["pruned"] == result["pruned"]
@@ -50,16 +50,16 @@ def test_isolated_nodes_form_a_mesh_and_a_prune_keeps_the_other_links(five: list
     assert heal(staying)["changed"] is False
 
 
-def test_check_mode_predicts_the_new_links(five: list[Beam]) -> None:
-    predicted = heal(five, check=True)
-    assert all(not node.peers() for node in five)
-    result = heal(five)
+def test_check_mode_predicts_the_new_links(five_nodes: list[Beam]) -> None:
+    predicted = heal(five_nodes, check=True)
+    assert all(not node.peers() for node in five_nodes)
+    result = heal(five_nodes)
     assert predicted["connected"] == result["connected"]
     assert predicted["diff"]["after"] == result["diff"]["after"]
 
 
-def test_prune_and_join_complete_in_one_round(five: list[Beam]) -> None:
-    *old, newcomer = five
+def test_prune_and_join_complete_in_one_round(five_nodes: list[Beam]) -> None:
+    *old, newcomer = five_nodes
     assert heal(old)["converged"]
     forget(old)
     stray, *staying = old
@@ -127,7 +127,7 @@ def test_split_cluster_is_healed_without_losing_a_link(sizes: Sequence[int]) -> 
 
 
 @pytest.fixture
-def refusing() -> Iterator[list[Beam]]:
+def incomplete_mesh() -> Iterator[list[Beam]]:
     """Six nodes, two of which reject each other's cookie, so that the mesh is connected but incomplete."""
     with beams(6) as nodes:
         one, other = nodes[3:5]
@@ -137,29 +137,29 @@ def refusing() -> Iterator[list[Beam]]:
         yield nodes
 
 
-def test_members_with_missing_links_leave_and_rejoin(refusing: list[Beam]) -> None:
-    one, other = refusing[3:5]
+def test_members_with_missing_links_leave_and_rejoin(incomplete_mesh: list[Beam]) -> None:
+    one, other = incomplete_mesh[3:5]
     one.eval(f"erlang:set_cookie('{other.name}', erlang:get_cookie())")
-    bystanders = [node for node in refusing if node not in (one, other)]
-    wait_until(lambda: is_whole(bystanders, steady=False) or len(refusing[0].peers()) >= 3, 20, "the bystanders")
-    result = heal(refusing)
+    bystanders = [node for node in incomplete_mesh if node not in (one, other)]
+    wait_until(lambda: is_whole(bystanders, steady=False) or len(incomplete_mesh[0].peers()) >= 3, 20, "the bystanders")
+    result = heal(incomplete_mesh)
     assert result["converged"]
-    assert is_whole(refusing)
+    assert is_whole(incomplete_mesh)
 
 
 @pytest.mark.long
-def test_members_that_reject_each_other_are_reported_and_not_rejoined_repeatedly(refusing: list[Beam]) -> None:
-    result = heal(refusing)
+def test_members_that_reject_each_other_are_reported_and_not_rejoined_repeatedly(incomplete_mesh: list[Beam]) -> None:
+    result = heal(incomplete_mesh)
     assert not result["converged"]
-    ups = [node.ups().count(peer.name) for node in refusing for peer in refusing]
+    ups = [node.ups().count(peer.name) for node in incomplete_mesh for peer in incomplete_mesh]
     assert max(ups) <= 10, "at most two in each of five rounds: the driver's connect and the mesh's own"
-    assert any(not heal(refusing)["changed"] for _later in range(6))
-    forget(refusing)
+    assert any(not heal(incomplete_mesh)["changed"] for _later in range(6))
+    forget(incomplete_mesh)
     for _later in range(2):
-        result = heal(refusing)
+        result = heal(incomplete_mesh)
         assert (result["changed"], result["converged"]) == (False, False)
         assert {refused["reason"] for refused in result["refused"]} == {"unsteady"}
-    assert lost(refusing) == {}
+    assert lost(incomplete_mesh) == {}
 
 
 def test_before_otp_25_1_a_node_leaves_with_global_suspended(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -241,17 +241,17 @@ def test_failed_connect_to_a_dead_member_is_reported_with_its_cause() -> None:
 
 
 def test_wrong_cookie_is_reported_for_each_member() -> None:
-    with beams(2) as nodes, beams(1, cookie="another-cookie") as strangers:
+    with beams(2) as nodes, beams(1, cookie="another-cookie") as foreign_nodes:
         with pytest.raises(RoundError) as caught:
             heal(nodes, driver_config={"cookie": "wrong-cookie"})
         both = ", ".join(node.name for node in nodes)
         assert f"{both}: cookie rejected by …" in str(caught.value)
         assert "wrong-cookie" not in str(caught.value)
         assert caught.value.result["changed"] is False
-        stranger = strangers[0]
-        result = heal([nodes[0].name, nodes[1].name, stranger.name], nodes[0].port)
+        foreign_node = foreign_nodes[0]
+        result = heal([nodes[0].name, nodes[1].name, foreign_node.name], nodes[0].port)
         assert is_whole(nodes)
-        assert list(result["unreachable_nodes"]) == [stranger.name]
+        assert list(result["unreachable_nodes"]) == [foreign_node.name]
 
 
 def test_no_node_is_pruned_above_max_prune() -> None:
@@ -280,21 +280,21 @@ def test_libcluster_default_functions_use_the_safe_prune() -> None:
 
 def test_custom_functions_are_called_for_each_pair() -> None:
     with beams(3) as nodes:
-        own: dict[str, Any] = {
+        custom: dict[str, Any] = {
             "connect": ["net_kernel", "hidden_connect_node", []],
             "list_nodes": ["erlang", "nodes", ["hidden"]],
             "disconnect": ["net_kernel", "disconnect", []],
         }
-        result = heal(nodes, **own)
+        result = heal(nodes, **custom)
         assert len(result["connected"]) == 3
         assert result["converged"]
         assert all(not node.peers() for node in nodes), "no visible link"
-        assert heal(nodes, **own)["changed"] is False
-        result = heal(nodes[:2], **own)
+        assert heal(nodes, **custom)["changed"] is False
+        result = heal(nodes[:2], **custom)
         assert [(refused["node"], refused["reason"]) for refused in result["refused"]] == [
             (nodes[2].name, "prune_live")
         ]
-        result = heal(nodes[:2], policy={"prune_live": True}, **own)
+        result = heal(nodes[:2], policy={"prune_live": True}, **custom)
         assert result["converged"]
         assert {pruned["node"] for pruned in result["pruned"]} == {nodes[2].name}
 
@@ -303,10 +303,10 @@ def test_missing_custom_function_is_reported_with_name_and_arity() -> None:
     with beams(2) as nodes:
         result = heal(nodes, connect=["chat", "join", ["a"]])
         observers = "|".join(re.escape(node.name) for node in nodes)
-        told = rf"({observers}) has no function chat:join/2 \(topology option `connect`\)"
-        assert any(re.search(told, warning) for warning in result["warnings"])
-        told = f"{nodes[0].name}, {nodes[1].name}: has no function chat:members/0 (topology option `list_nodes`)"
-        with pytest.raises(RoundError, match=re.escape(told)):
+        expected = rf"({observers}) has no function chat:join/2 \(topology option `connect`\)"
+        assert any(re.search(expected, warning) for warning in result["warnings"])
+        expected = f"{nodes[0].name}, {nodes[1].name}: has no function chat:members/0 (topology option `list_nodes`)"
+        with pytest.raises(RoundError, match=re.escape(expected)):
             heal(nodes, list_nodes=["chat", "members", []])
 
 
@@ -359,11 +359,11 @@ def test_prune_that_no_member_confirms_is_not_reported_as_done(monkeypatch: pyte
         join(nodes)
         *staying, stray = nodes
 
-        async def everybody_freezes(_pruner: pruner.ErlangPruner, _name: str) -> None:
+        async def freeze_all(_pruner: pruner.ErlangPruner, _name: str) -> None:
             for node in nodes:
                 node.freeze()
 
-        monkeypatch.setattr(pruner.ErlangPruner, "leave", everybody_freezes)
+        monkeypatch.setattr(pruner.ErlangPruner, "leave", freeze_all)
         result = heal(staying, driver_config={"timeout": 3})
         for node in nodes:
             node.thaw()

@@ -71,15 +71,15 @@ def test_member_with_a_bad_certificate_is_reported_and_the_others_converge(
         )()
 
     with beams(5, tls=options) as nodes:
-        expired, untrusted, *sound = nodes
+        expired, untrusted, *healthy = nodes
         result = heal(nodes, driver_config=driver_config)
-        assert is_whole(sound)
+        assert is_whole(healthy)
         assert result["changed"]
         assert set(result["unreachable_nodes"]) == {expired.name, untrusted.name}
         assert "has expired: renew it" in result["unreachable_nodes"][expired.name]
         assert "driver_config.tls.ca_cert" in result["unreachable_nodes"][untrusted.name]
         assert heal(nodes, driver_config=driver_config)["changed"] is False
-        assert is_whole(sound)
+        assert is_whole(healthy)
 
 
 def test_unresponsive_node_costs_one_timeout(authority: CertificateAuthority, driver_config: dict[str, Any]) -> None:
@@ -132,7 +132,7 @@ def test_tls_configuration_from_the_guide_works(
         assert is_whole(nodes)
 
 
-class TestAsTheUserRunsIt:
+class TestThroughAnsible:
     def test_module_converges_over_tls_and_reports_bad_options(
         self, ansible: Ansible, authority: CertificateAuthority, driver_config: dict[str, Any], tmp_path: Path
     ) -> None:

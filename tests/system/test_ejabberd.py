@@ -30,10 +30,10 @@ from tests.harness.outcomes import problem_of
 from tests.harness.waiting import wait_until
 
 DRIVER: dict[str, Any] = {"driver": "ejabberd"}
-OLD_NAME: dict[str, Any] = {"driver_config": {"preset": "ejabberd"}}
+PRESET: dict[str, Any] = {"driver_config": {"preset": "ejabberd"}}
 
 
-def keep(nodes: Sequence[Ejabberd], policy: dict[str, Any] | None = None, **options: Any) -> dict[str, Any]:
+def converge_to(nodes: Sequence[Ejabberd], policy: dict[str, Any] | None = None, **options: Any) -> dict[str, Any]:
     """Run ``membership`` once with exactly these nodes as the desired nodes."""
     options.setdefault("driver", "ejabberd")
     policy = {"scope": ["ejabberd@*"], **(policy or {})}
@@ -50,12 +50,12 @@ def whole(nodes: Sequence[Ejabberd]) -> bool:
 
 
 @pytest.fixture(scope="module")
-def three() -> Iterator[list[Ejabberd]]:
+def three_members() -> Iterator[list[Ejabberd]]:
     with ejabberds(3) as nodes:
         nodes[1].register("alice")
-        predicted = keep(nodes[:2], check=True)
+        predicted = converge_to(nodes[:2], check=True)
         assert not any(len(node.known()) > 1 for node in nodes), "check mode changes nothing"
-        result = keep(nodes[:2])
+        result = converge_to(nodes[:2])
         assert outcome(result) == (True, True, {})
         assert predicted["connected"] == result["connected"]
         assert predicted["diff"]["after"] == result["diff"]["after"]
@@ -63,40 +63,42 @@ def three() -> Iterator[list[Ejabberd]]:
         assert result["connected"] == [{"observer": nodes[1].name, "node": nodes[0].name}]
         assert whole(nodes[:2])
         assert nodes[0].has("alice")
-        assert outcome(keep(nodes)) == (True, True, {})
+        assert outcome(converge_to(nodes)) == (True, True, {})
         assert whole(nodes)
         yield nodes
 
 
 @pytest.fixture(autouse=True)
-def left_whole(request: pytest.FixtureRequest) -> Iterator[None]:
+def assert_cluster_restored(request: pytest.FixtureRequest) -> Iterator[None]:
     yield
     if "three_members" in request.fixturenames:
-        nodes = request.getfixturevalue("three")
+        nodes = request.getfixturevalue("three_members")
         assert whole(nodes)
         assert all(node.has("alice") for node in nodes)
 
 
-def test_fresh_nodes_form_a_cluster_and_a_second_run_changes_nothing(three: list[Ejabberd], ansible: Ansible) -> None:
+def test_fresh_nodes_form_a_cluster_and_a_second_run_changes_nothing(
+    three_members: list[Ejabberd], ansible: Ansible
+) -> None:
     result = ansible.module(
         "selfheal.cluster.membership",
         strategy="static",
-        config={"nodes": [node.name for node in three]},
+        config={"nodes": [node.name for node in three_members]},
         driver="ejabberd",
-        driver_config={"cookie": COOKIE, "port": three[0].port},
+        driver_config={"cookie": COOKIE, "port": three_members[0].port},
     )
     assert outcome(result) == (False, True, {})
-    assert result["islands"] == [sorted(node.name for node in three)]
+    assert result["islands"] == [sorted(node.name for node in three_members)]
 
 
-def test_erlang_driver_with_the_ejabberd_preset_equals_the_ejabberd_driver(three: list[Ejabberd]) -> None:
-    *staying, stray = three
-    result = keep(staying, driver="erlang", **OLD_NAME)
+def test_erlang_driver_with_the_ejabberd_preset_equals_the_ejabberd_driver(three_members: list[Ejabberd]) -> None:
+    *staying, stray = three_members
+    result = converge_to(staying, driver="erlang", **PRESET)
     assert outcome(result) == (False, False, {stray.name: "prune_live"})
-    assert result["members"] == keep(staying)["members"]
+    assert result["members"] == converge_to(staying)["members"]
 
 
-def test_a_failed_discovery_changes_nothing(three: list[Ejabberd]) -> None:
+def test_a_failed_discovery_changes_nothing(three_members: list[Ejabberd]) -> None:
     failing = topology_of(
         {
             "strategy": "dns",
@@ -108,7 +110,7 @@ def test_a_failed_discovery_changes_nothing(three: list[Ejabberd]) -> None:
                 "timeout": 1,
             },
             "driver": "ejabberd",
-            "driver_config": {"cookie": COOKIE, "port": three[0].port},
+            "driver_config": {"cookie": COOKIE, "port": three_members[0].port},
             "policy": {"prune_live": True, "max_prune": "100%"},
         }
     )
@@ -116,23 +118,23 @@ def test_a_failed_discovery_changes_nothing(three: list[Ejabberd]) -> None:
         converge(failing, False, 5)
 
 
-def test_live_member_is_pruned_only_with_prune_live(three: list[Ejabberd]) -> None:
-    *staying, stray = three
-    assert outcome(keep(staying)) == (False, False, {stray.name: "prune_live"})
-    assert whole(three)
-    result = keep(staying, {"prune_live": True})
+def test_live_member_is_pruned_only_with_prune_live(three_members: list[Ejabberd]) -> None:
+    *staying, stray = three_members
+    assert outcome(converge_to(staying)) == (False, False, {stray.name: "prune_live"})
+    assert whole(three_members)
+    result = converge_to(staying, {"prune_live": True})
     assert outcome(result) == (True, True, {})
     assert result["pruned"] == [{"observer": stray.name, "node": stray.name}]
     assert whole(staying)
     assert stray.beam.process.wait(10) == 0
     stray.start()
     assert stray.known() == {stray.name}, "its database was deleted"
-    problems = asyncio.run(_runs_that_join(stray, staying, 2))
+    problems = asyncio.run(_join_concurrently(stray, staying, 2))
     assert sum(problem is None for problem in problems) == 1, "it is not emptied twice"
     assert any(problem and "nothing was done" in problem for problem in problems)
 
 
-async def _runs_that_join(node: Ejabberd, members: Sequence[Ejabberd], count: int) -> list[str | None]:
+async def _join_concurrently(node: Ejabberd, members: Sequence[Ejabberd], count: int) -> list[str | None]:
     """Join ``node`` to the first member in ``count`` concurrent runs, and return each run's error or None."""
     nodes = [Node(one.name) for one in (*members, node)]
     action = Action("connect", node.name, "missing", members[0].name)
@@ -148,17 +150,17 @@ async def _runs_that_join(node: Ejabberd, members: Sequence[Ejabberd], count: in
     return await asyncio.gather(*(run() for _run in range(count)))
 
 
-def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(three: list[Ejabberd]) -> None:
+def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(three_members: list[Ejabberd]) -> None:
     """A dead node stays in the schema. If it restarts with its old database it rejoins, and the run warns of that."""
-    *staying, dead = three
+    *staying, dead = three_members
     dead.kill()
     wait_down(staying, dead)
-    result = keep(three)
+    result = converge_to(three_members)
     assert outcome(result) == (False, True, {})
     assert list(result["unreachable_nodes"]) == [dead.name]
     assert all(dead.name in node.known() for node in staying)
-    predicted = keep(staying, check=True)
-    result = keep(staying)
+    predicted = converge_to(staying, check=True)
+    result = converge_to(staying)
     assert outcome(result) == (True, True, {})
     assert result["pruned"] == predicted["pruned"] == [{"observer": staying[0].name, "node": dead.name}]
     assert whole(staying)
@@ -166,122 +168,124 @@ def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(
     assert "delete its database before it is started again" in left["reason"]
     assert any(dead.name in warning and "delete its database" in warning for warning in result["warnings"])
     dead.start()
-    wait_until(lambda: whole(three), 20, "the member to be back, by itself")
-    assert outcome(keep(three)) == (False, True, {})
+    wait_until(lambda: whole(three_members), 20, "the member to be back, by itself")
+    assert outcome(converge_to(three_members)) == (False, True, {})
 
 
-def test_dead_member_with_the_only_replica_of_a_table_is_kept(three: list[Ejabberd]) -> None:
+def test_dead_member_with_the_only_replica_of_a_table_is_kept(three_members: list[Ejabberd]) -> None:
     """For example, the table of a module that only this node has enabled. RAM tables are lost already."""
-    *staying, dead = three
+    *staying, dead = three_members
     for table, kind in (("archive", "disc_copies"), ("presence", "ram_copies")):
         made = dead.beam.eval(f"mnesia:create_table({table}, [{{{kind}, [node()]}}])")
         assert made == "{atomic,ok}"
     dead.kill()
     wait_down(staying, dead)
-    result = keep(staying)
+    result = converge_to(staying)
     assert outcome(result) == (False, False, {dead.name: "last_copy"})
     assert any("nobody else has table:archive, or too few do" in warning for warning in result["warnings"])
-    result = keep(staying, {"accept_loss": ["table:archive"]})
+    result = converge_to(staying, {"accept_loss": ["table:archive"]})
     assert outcome(result) == (True, True, {})
     assert whole(staying)
     dead.start(wiped=True)
-    assert outcome(keep(three)) == (True, True, {})
+    assert outcome(converge_to(three_members)) == (True, True, {})
 
 
-def test_live_member_with_the_only_replica_of_a_table_is_kept(three: list[Ejabberd]) -> None:
-    *staying, stray = three
+def test_live_member_with_the_only_replica_of_a_table_is_kept(three_members: list[Ejabberd]) -> None:
+    *staying, stray = three_members
     assert stray.beam.eval("mnesia:create_table(archive, [{disc_copies, [node()]}])") == "{atomic,ok}"
     stray.beam.eval("mnesia:dirty_write({archive, 1, 2})")
-    result = keep(staying, {"prune_live": True})
+    result = converge_to(staying, {"prune_live": True})
     assert outcome(result) == (False, False, {stray.name: "last_copy"})
     assert any("nobody else has table:archive, or too few do" in warning for warning in result["warnings"])
-    result = keep(staying, {"prune_live": True, "accept_loss": ["table:archive"]})
+    result = converge_to(staying, {"prune_live": True, "accept_loss": ["table:archive"]})
     assert outcome(result) == (True, True, {})
     assert whole(staying)
     assert stray.beam.process.wait(10) == 0
     stray.start()
-    assert outcome(keep(three)) == (True, True, {})
+    assert outcome(converge_to(three_members)) == (True, True, {})
 
 
-def test_a_member_that_lost_its_database_joins_again_unless_it_holds_new_data(three: list[Ejabberd]) -> None:
-    lost, *others = three
+def test_a_member_that_lost_its_database_joins_again_unless_it_holds_new_data(three_members: list[Ejabberd]) -> None:
+    lost, *others = three_members
     lost.kill()
     wait_down(others, lost)
     lost.start(wiped=True)
     lost.register("bob")
-    result = keep(three)
+    result = converge_to(three_members)
     assert outcome(result) == (False, False, {lost.name: "data"})
     assert any("passwd" in warning and lost.name in warning for warning in result["warnings"])
     lost.remove("bob")
-    result = keep(three)
+    result = converge_to(three_members)
     assert outcome(result) == (True, True, {})
     assert [line["node"] for line in result["connected"]] == [lost.name]
 
 
-def test_no_node_joins_or_is_removed_during_a_partition(three: list[Ejabberd], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_node_joins_or_is_removed_during_a_partition(
+    three_members: list[Ejabberd], monkeypatch: pytest.MonkeyPatch
+) -> None:
     """After a lost connection each node runs alone and reports the others as down, even one that we cannot query."""
     monkeypatch.setattr(polling, "UNCHANGED", 0.5)
-    one, other, third = three
-    partition(three)
-    everyone = {node.name: "partitioned" for node in three}
-    result = keep(three)
+    one, other, third = three_members
+    partition(three_members)
+    everyone = {node.name: "partitioned" for node in three_members}
+    result = converge_to(three_members)
     assert outcome(result) == (False, False, everyone)
     assert list(map(len, result["islands"])) == [1, 1, 1]
     assert any("do not agree on who is in the cluster and runs" in warning for warning in result["warnings"])
     third.beam.eval("erlang:set_cookie(node(), another)")
-    assert outcome(keep([one, other])) == (False, False, everyone)
-    assert all(len(node.known()) == 3 for node in three)
+    assert outcome(converge_to([one, other])) == (False, False, everyone)
+    assert all(len(node.known()) == 3 for node in three_members)
     for node in (other, third):
         node.kill()
     for node in (other, third):
         node.start()
-    wait_until(lambda: whole(three), 20, "the cluster to recover after restarting all but one node")
-    assert outcome(keep(three)) == (False, True, {})
+    wait_until(lambda: whole(three_members), 20, "the cluster to recover after restarting all but one node")
+    assert outcome(converge_to(three_members)) == (False, True, {})
 
 
 @pytest.fixture(scope="module")
-def strangers() -> Iterator[list[Ejabberd]]:
+def empty_nodes() -> Iterator[list[Ejabberd]]:
     """Four empty, unconnected nodes. The last test that uses them joins them into clusters."""
     with ejabberds(4) as nodes:
         yield nodes
 
 
 @pytest.mark.long
-def test_joining_a_stopped_member_leaves_the_new_node_intact(strangers: list[Ejabberd]) -> None:
-    newcomer, stopped = strangers[:2]
+def test_joining_a_stopped_member_leaves_the_new_node_intact(empty_nodes: list[Ejabberd]) -> None:
+    newcomer, stopped = empty_nodes[:2]
     stopped.beam.eval("application:stop(ejabberd)")
-    (problem,) = asyncio.run(_runs_that_join(newcomer, [stopped], 1))
+    (problem,) = asyncio.run(_join_concurrently(newcomer, [stopped], 1))
     assert f"ejabberd is not running on {stopped.name}" in str(problem)
     assert newcomer.known() == newcomer.running() == {newcomer.name}
-    result = keep([newcomer, stopped])
+    result = converge_to([newcomer, stopped])
     assert (result["changed"], list(result["unreachable_nodes"])) == (False, [stopped.name])
     stopped.beam.eval("application:start(ejabberd)")
 
 
 @pytest.mark.long
-def test_separate_clusters_are_not_merged(strangers: list[Ejabberd]) -> None:
-    one, other = strangers[0], strangers[2]
+def test_separate_clusters_are_not_merged(empty_nodes: list[Ejabberd]) -> None:
+    one, other = empty_nodes[0], empty_nodes[2]
     one.register("alice")
     other.register("bob")
-    assert outcome(keep([one, other])) == (False, False, {one.name: "split", other.name: "split"})
-    assert keep(strangers[:2])["converged"]
-    assert keep(strangers[2:])["converged"]
-    assert outcome(keep(strangers)) == (False, False, {node.name: "split" for node in strangers})
-    for side, user in ((strangers[:2], "alice"), (strangers[2:], "bob")):
+    assert outcome(converge_to([one, other])) == (False, False, {one.name: "split", other.name: "split"})
+    assert converge_to(empty_nodes[:2])["converged"]
+    assert converge_to(empty_nodes[2:])["converged"]
+    assert outcome(converge_to(empty_nodes)) == (False, False, {node.name: "split" for node in empty_nodes})
+    for side, user in ((empty_nodes[:2], "alice"), (empty_nodes[2:], "bob")):
         assert whole(side)
         assert all(node.has(user) for node in side)
 
 
-def test_custom_functions_are_called_on_the_observer(three: list[Ejabberd]) -> None:
-    own: dict[str, Any] = {
+def test_custom_functions_are_called_on_the_observer(three_members: list[Ejabberd]) -> None:
+    custom: dict[str, Any] = {
         "driver": "erlang",
         "list_nodes": ["ejabberd_cluster", "get_nodes", []],
         "disconnect": ["ejabberd_cluster", "leave", []],
     }
-    assert outcome(keep(three, **own)) == (False, True, {})
-    *staying, stray = three
-    assert outcome(keep(staying, **own)) == (False, False, {stray.name: "prune_live"})
-    result = keep(staying, {"prune_live": True}, **own)
+    assert outcome(converge_to(three_members, **custom)) == (False, True, {})
+    *staying, stray = three_members
+    assert outcome(converge_to(staying, **custom)) == (False, False, {stray.name: "prune_live"})
+    result = converge_to(staying, {"prune_live": True}, **custom)
     assert outcome(result) == (True, True, {})
     assert {line["observer"] for line in result["pruned"]} == {node.name for node in staying}
     names = {node.name for node in staying}
@@ -289,13 +293,13 @@ def test_custom_functions_are_called_on_the_observer(three: list[Ejabberd]) -> N
     stray.beam.process.wait(10)
     # With ejabberd 26.07 it has kept its database, and is a member again.
     stray.start()
-    assert keep(three)["converged"]
+    assert converge_to(three_members)["converged"]
 
 
-def test_missing_custom_function_is_reported_with_name_arity_and_option(three: list[Ejabberd]) -> None:
-    *staying, stray = three
-    own = {"driver": "erlang", "list_nodes": ["ejabberd_cluster", "get_nodes", []]}
-    result = keep(staying, {"prune_live": True}, disconnect=["ejabberd_cluster", "part", ["now"]], **own)
+def test_missing_custom_function_is_reported_with_name_arity_and_option(three_members: list[Ejabberd]) -> None:
+    *staying, stray = three_members
+    custom = {"driver": "erlang", "list_nodes": ["ejabberd_cluster", "get_nodes", []]}
+    result = converge_to(staying, {"prune_live": True}, disconnect=["ejabberd_cluster", "part", ["now"]], **custom)
     assert result["changed"] is False
     warning = next(warning for warning in result["warnings"] if f"{stray.name} was not pruned" in warning)
     assert "has no function ejabberd_cluster:part/2 (topology option `disconnect`)" in warning
@@ -309,7 +313,7 @@ def test_node_without_ejabberd_is_reported() -> None:
 @pytest.mark.parametrize("option", ["connect", "disconnect", "list_nodes"])
 def test_preset_cannot_be_combined_with_custom_functions(option: str) -> None:
     with pytest.raises(OptionError, match=f"{option}: cannot be combined with driver_config.preset 'ejabberd'"):
-        topology(["ejabberd@127.0.0.1"], 1, **{**OLD_NAME, option: ["m", "f", []]})
+        topology(["ejabberd@127.0.0.1"], 1, **{**PRESET, option: ["m", "f", []]})
 
 
 def test_unknown_preset_is_rejected_with_the_valid_choices() -> None:

@@ -15,7 +15,7 @@ from tests.harness.waiting import wait_until
 
 
 @pytest.fixture(params=["once", "never"])
-def six(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
+def six_nodes(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
     """Six fully connected nodes that will not reconnect lost links by themselves."""
     with beams(6, arguments=["-kernel", "dist_auto_connect", request.param]) as nodes:
         assert heal(nodes)["converged"]
@@ -23,23 +23,23 @@ def six(request: pytest.FixtureRequest) -> Iterator[list[Beam]]:
         yield nodes
 
 
-def _part(nodes: Sequence[Beam]) -> None:
+def _isolate_all(nodes: Sequence[Beam]) -> None:
     for node in nodes:
         node.eval("global:disconnect()")
     wait_until(lambda: not any(node.peers() for node in nodes), 30, "all to be alone")
 
 
-def test_split_is_healed_without_losing_a_link(six: list[Beam]) -> None:
-    _part(six)
-    for half in (six[:3], six[3:]):
+def test_split_is_healed_without_losing_a_link(six_nodes: list[Beam]) -> None:
+    _isolate_all(six_nodes)
+    for half in (six_nodes[:3], six_nodes[3:]):
         assert heal(half)["converged"]
         assert is_whole(half)
-    forget(six)
-    result = heal(six)
-    assert lost(six) == {}
-    assert is_whole(six)
+    forget(six_nodes)
+    result = heal(six_nodes)
+    assert lost(six_nodes) == {}
+    assert is_whole(six_nodes)
     assert (result["converged"], len(result["connected"])) == (True, 9)
-    assert heal(six)["changed"] is False
+    assert heal(six_nodes)["changed"] is False
 
 
 @pytest.mark.parametrize("auto_connect", ["once", "never"])
@@ -48,24 +48,24 @@ def test_single_missing_link_is_restored(auto_connect: str) -> None:
 
     Building the mesh without that link instead can leave ``global`` unsynchronised forever (OTP 25).
     """
-    with beams(6, pop=False, arguments=["-kernel", "dist_auto_connect", auto_connect]) as six:
-        assert heal(six)["converged"]
-        wait_whole(six)
-        one, other = six[1:3]
+    with beams(6, pop=False, arguments=["-kernel", "dist_auto_connect", auto_connect]) as six_nodes:
+        assert heal(six_nodes)["converged"]
+        wait_whole(six_nodes)
+        one, other = six_nodes[1:3]
         one.eval(f"erlang:disconnect_node('{other.name}')")
         wait_until(lambda: one.name not in other.peers() and one.steady() and other.steady(), 30, "the link to be gone")
-        forget(six)
-        result = heal(six)
+        forget(six_nodes)
+        result = heal(six_nodes)
         assert [{link["observer"], link["node"]} for link in result["connected"]] == [{one.name, other.name}]
-        assert (result["converged"], lost(six)) == (True, {})
-        wait_whole(six)
+        assert (result["converged"], lost(six_nodes)) == (True, {})
+        wait_whole(six_nodes)
 
 
-def test_pruned_node_can_rejoin_and_the_others_keep_their_links(six: list[Beam]) -> None:
-    forget(six)
-    *staying, stray = six
+def test_pruned_node_can_rejoin_and_the_others_keep_their_links(six_nodes: list[Beam]) -> None:
+    forget(six_nodes)
+    *staying, stray = six_nodes
     assert heal(staying)["converged"]
     assert not stray.peers()
-    assert heal(six)["converged"]
+    assert heal(six_nodes)["converged"]
     assert lost(staying, but=[stray]) == {}
-    assert is_whole(six)
+    assert is_whole(six_nodes)

@@ -36,22 +36,22 @@ class Relay(socketserver.ThreadingTCPServer):
     daemon_threads = True
 
     def __init__(self, epmd_port: int, refused: bytes) -> None:
-        super().__init__((ADDRESS, 0), Passing)
+        super().__init__((ADDRESS, 0), RelayHandler)
         self.epmd_port = epmd_port
         self.refused = refused
         self.kinds: list[bytes] = []
 
 
-class Passing(socketserver.BaseRequestHandler):
+class RelayHandler(socketserver.BaseRequestHandler):
     def handle(self) -> None:
         assert isinstance(self.server, Relay)
         request = self.request.recv(1024)
         self.server.kinds.append(request[2:3])
         if request[2:3] in self.server.refused:
             return
-        with socket.create_connection((ADDRESS, self.server.epmd_port)) as behind:
-            behind.sendall(request)
-            while answer := behind.recv(65536):
+        with socket.create_connection((ADDRESS, self.server.epmd_port)) as upstream:
+            upstream.sendall(request)
+            while answer := upstream.recv(65536):
                 self.request.sendall(answer)
 
 

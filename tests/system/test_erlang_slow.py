@@ -13,8 +13,8 @@ from tests.harness.erlang.beam import beams, is_whole, join, wait_whole
 from tests.harness.erlang.clusters import heal, lost
 from tests.harness.waiting import wait_until
 
-_SLEEP = "sys:suspend(global_name_server)"
-_WAKE = "sys:resume(global_name_server)"
+_SUSPEND_GLOBAL = "sys:suspend(global_name_server)"
+_RESUME_GLOBAL = "sys:resume(global_name_server)"
 
 pytestmark = pytest.mark.long
 
@@ -24,9 +24,9 @@ def test_busy_member_is_reported_and_no_node_is_disconnected(count: int) -> None
     with beams(count) as nodes:
         join(nodes)
         busy = nodes[0]
-        busy.eval(_SLEEP)
+        busy.eval(_SUSPEND_GLOBAL)
         result = heal(nodes)
-        busy.eval(_WAKE)
+        busy.eval(_RESUME_GLOBAL)
         assert is_whole(nodes), "no node leaves later either"
         assert lost(nodes) == {}
         assert (result["changed"], result["converged"]) == (False, False)
@@ -41,10 +41,10 @@ def test_node_that_leaves_after_the_run_reconnects_by_itself(monkeypatch: pytest
     with beams(5) as nodes:
         join(nodes)
         busy = nodes[2]
-        busy.eval(_SLEEP)
+        busy.eval(_SUSPEND_GLOBAL)
         assert not heal(nodes, driver_config={"timeout": 2})["converged"]
         assert lost(nodes) == {}
-        busy.eval(_WAKE)
+        busy.eval(_RESUME_GLOBAL)
         wait_until(lambda: len(busy.downs()) == 4, 30, "the delayed disconnect")
         wait_whole(nodes)
         assert lost([node for node in nodes if node is not busy], but=[busy]) == {}

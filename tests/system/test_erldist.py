@@ -90,7 +90,7 @@ async def until(condition: Callable[[], bool], timeout: float) -> None:
         await asyncio.sleep(0.02)
 
 
-class TestReaching:
+class TestConnecting:
     def test_connects_to_a_fixed_port_without_epmd(self, node: Beam) -> None:
         assert call(node, "erlang", "node") == node.name
 
@@ -117,7 +117,7 @@ class TestReaching:
         assert call(registered, "erlang", "node", port=found["registered"]) == registered.name
 
 
-class TestStayingUnseen:
+class TestHiddenNode:
     def test_driver_connects_as_a_hidden_node(self, node: Beam) -> None:
         async def work(connection: NodeConnection) -> tuple[Any, ...]:
             kinds = ["visible", "hidden", "connected"]
@@ -281,7 +281,7 @@ class TestCalling:
         assert with_connection(node, work) == (node.name, node.name)
 
 
-class TestRefusals:
+class TestConnectionErrors:
     def test_wrong_cookie_is_reported_with_the_node_and_the_option(self, node: Beam) -> None:
         with pytest.raises(CookieRejected) as caught:
             call(node, "erlang", "node", cookie="a-wrong-cookie")
@@ -358,7 +358,7 @@ class TestRefusals:
         with_connection(node, work)
 
 
-class TestTime:
+class TestTimeouts:
     def test_frozen_node_accepts_the_connection_and_times_out_as_silent(self) -> None:
         with beams(1) as (node,):
 

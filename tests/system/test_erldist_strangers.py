@@ -37,7 +37,7 @@ def open_at_fake(
     as_epmd: bool = False,
     timeout: float = 20,
     tls: Tls | None = None,
-    their_tls: ssl.SSLContext | None = None,
+    server_tls: ssl.SSLContext | None = None,
 ) -> None:
     """Start a fake node or epmd that runs ``serve``, and open a connection to it."""
 
@@ -47,7 +47,7 @@ def open_at_fake(
                 await serve(reader, writer)
             writer.close()
 
-        server = await asyncio.start_server(connected, "127.0.0.1", 0, ssl=their_tls)
+        server = await asyncio.start_server(connected, "127.0.0.1", 0, ssl=server_tls)
         port = server.sockets[0].getsockname()[1]
         target = {"epmd_port": port} if as_epmd else {"port": port}
         try:
@@ -69,7 +69,7 @@ def sends(*answers: bytes) -> Serve:
     return serve
 
 
-def drips(beginning: bytes) -> Serve:
+def sends_slowly(beginning: bytes) -> Serve:
     """Return a server that sends one byte every 20 ms, forever."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -81,7 +81,7 @@ def drips(beginning: bytes) -> Serve:
     return serve
 
 
-async def swallows(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def never_replies(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     while await reader.read(100):
         pass
 
@@ -99,10 +99,10 @@ def test_peer_that_closes_during_the_handshake_is_reported() -> None:
 
 def test_slow_peer_cannot_extend_the_handshake_timeout() -> None:
     with pytest.raises(CallTimeout, match="did not finish the handshake within 2 s") as caught:
-        open_at_fake(drips(b"\x0f\xff"), timeout=2)
+        open_at_fake(sends_slowly(b"\x0f\xff"), timeout=2)
     assert not caught.value.silent
     with pytest.raises(CallTimeout) as caught:
-        open_at_fake(swallows, timeout=1)
+        open_at_fake(never_replies, timeout=1)
     assert caught.value.silent
 
 
@@ -112,7 +112,7 @@ def test_cancelled_connect_closes_its_socket() -> None:
 
         async def connected(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             taken.set()
-            await swallows(reader, writer)
+            await never_replies(reader, writer)
             left.set()
             writer.close()
 
@@ -147,10 +147,10 @@ def test_invalid_epmd_response_is_reported(answer: bytes) -> None:
 
 def test_unresponsive_epmd_times_out() -> None:
     with pytest.raises(EpmdUnreachable, match="did not respond in time") as caught:
-        open_at_fake(swallows, as_epmd=True, timeout=1)
+        open_at_fake(never_replies, as_epmd=True, timeout=1)
     assert caught.value.silent
     with pytest.raises(EpmdUnreachable) as caught:
-        open_at_fake(drips(b"\x77\x00"), as_epmd=True, timeout=2)
+        open_at_fake(sends_slowly(b"\x77\x00"), as_epmd=True, timeout=2)
     assert not caught.value.silent
 
 
@@ -183,7 +183,7 @@ class TestTls:
         return tls_of({"tls": {"validate_certs": False}})
 
     @pytest.fixture
-    def theirs(self, tmp_path: Path) -> ssl.SSLContext:
+    def server_context(self, tmp_path: Path) -> ssl.SSLContext:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(CertificateAuthority(tmp_path).issue("127.0.0.1"))
         return context
@@ -212,26 +212,28 @@ class TestTls:
 
     def test_slow_peer_cannot_extend_the_tls_handshake_timeout(self, tls: Tls) -> None:
         with pytest.raises(CallTimeout, match="did not finish the TLS handshake within 2 s") as caught:
-            open_at_fake(drips(b"\x16\x03\x03\x40\x00"), timeout=2, tls=tls)
+            open_at_fake(sends_slowly(b"\x16\x03\x03\x40\x00"), timeout=2, tls=tls)
         assert not caught.value.silent
         with pytest.raises(CallTimeout) as caught:
-            open_at_fake(swallows, timeout=1, tls=tls)
+            open_at_fake(never_replies, timeout=1, tls=tls)
         assert caught.value.silent
 
     @pytest.mark.parametrize("answer", [b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\x00\x00\x00\x00", b"\xff" * 70_000])
     def test_invalid_handshake_data_inside_tls_is_reported(
-        self, tls: Tls, theirs: ssl.SSLContext, answer: bytes
+        self, tls: Tls, server_context: ssl.SSLContext, answer: bytes
     ) -> None:
         with pytest.raises(GarbledAnswer, match="app@127.0.0.1"):
-            open_at_fake(sends(answer), tls=tls, their_tls=theirs)
+            open_at_fake(sends(answer), tls=tls, server_tls=server_context)
 
-    def test_peer_that_closes_after_the_tls_handshake_is_reported(self, tls: Tls, theirs: ssl.SSLContext) -> None:
+    def test_peer_that_closes_after_the_tls_handshake_is_reported(
+        self, tls: Tls, server_context: ssl.SSLContext
+    ) -> None:
         with pytest.raises(ConnectionLost, match="closed the connection during the handshake"):
-            open_at_fake(sends(), tls=tls, their_tls=theirs)
+            open_at_fake(sends(), tls=tls, server_tls=server_context)
 
-    def test_slow_peer_inside_tls_cannot_extend_the_timeout(self, tls: Tls, theirs: ssl.SSLContext) -> None:
+    def test_slow_peer_inside_tls_cannot_extend_the_timeout(self, tls: Tls, server_context: ssl.SSLContext) -> None:
         with pytest.raises(CallTimeout, match="did not finish the handshake within 2 s") as caught:
-            open_at_fake(drips(b"\x00\x00\x0f\xff"), timeout=2, tls=tls, their_tls=theirs)
+            open_at_fake(sends_slowly(b"\x00\x00\x0f\xff"), timeout=2, tls=tls, server_tls=server_context)
         assert not caught.value.silent
 
     def test_invalid_tls_server_name_is_reported(self, tls: Tls) -> None:

@@ -40,13 +40,13 @@ def foreign(tmp_path_factory: pytest.TempPathFactory) -> CertificateAuthority:
 
 
 @pytest.fixture(scope="module")
-def ours(authority: CertificateAuthority) -> dict[str, str]:
+def client_options(authority: CertificateAuthority) -> dict[str, str]:
     """The driver's TLS options for nodes that require mutual verification."""
     return {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("ansible"))}
 
 
 @pytest.fixture(scope="module", params=[TLS_1_2, TLS_1_3])
-def demanding(request: pytest.FixtureRequest, authority: CertificateAuthority) -> Iterator[Beam]:
+def mutual_tls_node(request: pytest.FixtureRequest, authority: CertificateAuthority) -> Iterator[Beam]:
     """A node that requires a client certificate."""
     with beams(1, tls=NodeTls(authority, versions=[request.param])) as (node,):
         yield node
@@ -59,7 +59,7 @@ def plain() -> Iterator[Beam]:
 
 
 @contextmanager
-def undemanding(signer: CertificateAuthority, host: str | None = None, **options: Any) -> Iterator[Beam]:
+def server_tls_node(signer: CertificateAuthority, host: str | None = None, **options: Any) -> Iterator[Beam]:
     """Start a node that requires no client certificate. ``host`` overrides the host in the node's certificate."""
     tls = NodeTls(signer, demands=False, verifies=False)
     with beams(1, tls=lambda address: tls(host or address, **options)) as (node,):
@@ -95,55 +95,61 @@ def refusal(node: Beam, tls: dict[str, Any], **options: Any) -> str:
     return caught.value.reason
 
 
-class TestSpeaking:
-    def test_mutual_tls_connects(self, demanding: Beam, ours: dict[str, str]) -> None:
-        assert call(demanding, ours, "erlang", "node") == demanding.name
-        assert call(demanding, ours, "erlang", "node", own_name="me@127.0.0.1") == demanding.name
+class TestTlsConnection:
+    def test_mutual_tls_connects(self, mutual_tls_node: Beam, client_options: dict[str, str]) -> None:
+        assert call(mutual_tls_node, client_options, "erlang", "node") == mutual_tls_node.name
+        assert call(mutual_tls_node, client_options, "erlang", "node", own_name="me@127.0.0.1") == mutual_tls_node.name
 
-    def test_large_messages_pass_in_both_directions(self, demanding: Beam, ours: dict[str, str]) -> None:
-        assert call(demanding, ours, "binary", "copy", b"x", 5_000_000) == b"x" * 5_000_000
-        assert call(demanding, ours, "erlang", "byte_size", b"x" * 5_000_000) == 5_000_000
+    def test_large_messages_pass_in_both_directions(
+        self, mutual_tls_node: Beam, client_options: dict[str, str]
+    ) -> None:
+        assert call(mutual_tls_node, client_options, "binary", "copy", b"x", 5_000_000) == b"x" * 5_000_000
+        assert call(mutual_tls_node, client_options, "erlang", "byte_size", b"x" * 5_000_000) == 5_000_000
 
-    def test_wrong_cookie_is_reported_over_tls(self, demanding: Beam, ours: dict[str, str]) -> None:
+    def test_wrong_cookie_is_reported_over_tls(self, mutual_tls_node: Beam, client_options: dict[str, str]) -> None:
         with pytest.raises(CookieRejected):
-            call(demanding, ours, "erlang", "node", cookie="a-wrong-cookie")
+            call(mutual_tls_node, client_options, "erlang", "node", cookie="a-wrong-cookie")
 
     def test_client_certificate_is_optional_if_the_node_requires_none(self, authority: CertificateAuthority) -> None:
-        with undemanding(authority) as node:
+        with server_tls_node(authority) as node:
             assert call(node, {"ca_cert": str(authority.certificate)}, "erlang", "node") == node.name
 
-    def test_epmd_is_queried_without_tls(self, authority: CertificateAuthority, ours: dict[str, str]) -> None:
+    def test_epmd_is_queried_without_tls(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
         options = NodeTls(authority)("localhost")
         with (
             epmd() as port,
             beam("a@localhost", "127.0.0.1", port=None, epmd_port=port, short=True, tls=options) as node,
         ):
-            assert call(node, ours, "erlang", "node", epmd_port=port) == "a@localhost"
+            assert call(node, client_options, "erlang", "node", epmd_port=port) == "a@localhost"
 
     def test_certificate_is_checked_against_the_node_name_and_not_the_address(
-        self, authority: CertificateAuthority, ours: dict[str, str]
+        self, authority: CertificateAuthority, client_options: dict[str, str]
     ) -> None:
         name, port = "far@web1.example.net", free_port("127.0.0.1")
         with beam(name, "127.0.0.1", port=port, tls=NodeTls(authority)("*.example.net")) as node:
-            assert call(node, ours, "erlang", "node", address="127.0.0.1") == name
+            assert call(node, client_options, "erlang", "node", address="127.0.0.1") == name
 
-    def test_tls_connects_over_ipv6(self, authority: CertificateAuthority, ours: dict[str, str]) -> None:
+    def test_tls_connects_over_ipv6(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
         with beam("six@::1", "::1", port=free_port("::1"), tls=NodeTls(authority)("::1")) as six:
-            assert call(six, ours, "erlang", "node") == "six@::1"
+            assert call(six, client_options, "erlang", "node") == "six@::1"
 
-    def test_tls_uses_the_socket_from_a_custom_dial_function(self, demanding: Beam, ours: dict[str, str]) -> None:
+    def test_tls_uses_the_socket_from_a_custom_dial_function(
+        self, mutual_tls_node: Beam, client_options: dict[str, str]
+    ) -> None:
         dialled = []
-        there = demanding.port
+        there = mutual_tls_node.port
         assert there
 
         async def elsewhere(address: Address, port: int, deadline: float) -> socket.socket:
             dialled.append((address.ip, port))
-            return await dial(Address(socket.AF_INET, demanding.address), there, deadline)
+            return await dial(Address(socket.AF_INET, mutual_tls_node.address), there, deadline)
 
-        name = call(demanding, ours, "erlang", "node", address="127.0.0.9", port=1, dial=elsewhere)
-        assert (name, dialled) == (demanding.name, [("127.0.0.9", 1)])
+        name = call(mutual_tls_node, client_options, "erlang", "node", address="127.0.0.9", port=1, dial=elsewhere)
+        assert (name, dialled) == (mutual_tls_node.name, [("127.0.0.9", 1)])
 
-    def test_call_fails_when_the_node_dies(self, authority: CertificateAuthority, ours: dict[str, str]) -> None:
+    def test_call_fails_when_the_node_dies(
+        self, authority: CertificateAuthority, client_options: dict[str, str]
+    ) -> None:
         async def work(connection: NodeConnection) -> None:
             waiting = asyncio.ensure_future(rpc(connection, "timer", "sleep", [60_000], 60))
             assert await rpc(connection, "erlang", "node", [], 20) == node.name
@@ -152,21 +158,21 @@ class TestSpeaking:
                 await waiting
 
         with beams(1, tls=NodeTls(authority)) as (node,):
-            with_connection(node, ours, work)
+            with_connection(node, client_options, work)
 
-    def test_ticks_keep_the_connection(self, authority: CertificateAuthority, ours: dict[str, str]) -> None:
+    def test_ticks_keep_the_connection(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
         async def work(connection: NodeConnection) -> None:
             assert await rpc(connection, "timer", "sleep", [4_000], 20) == "ok"
             assert not connection.closed
 
         with beams(1, tls=NodeTls(authority), arguments=("-kernel", "net_ticktime", "2")) as (node,):
-            with_connection(node, ours, work)
+            with_connection(node, client_options, work)
 
 
-class TestTheMembersCertificate:
+class TestNodeCertificate:
     def test_expired_node_certificate_is_rejected(self, authority: CertificateAuthority) -> None:
         known = {"ca_cert": str(authority.certificate)}
-        with undemanding(authority, expired=True) as node:
+        with server_tls_node(authority, expired=True) as node:
             reason = "has expired"
             assert reason in refusal(node, known)
             assert reason in refusal(node, {**known, "check_hostname": False})
@@ -176,7 +182,7 @@ class TestTheMembersCertificate:
         self, authority: CertificateAuthority, foreign: CertificateAuthority
     ) -> None:
         known = {"ca_cert": str(authority.certificate)}
-        with undemanding(foreign) as node:
+        with server_tls_node(foreign) as node:
             for tls in (known, {**known, "check_hostname": False}, {}):
                 reason = refusal(node, tls)
                 assert "not signed by a trusted CA" in reason
@@ -184,33 +190,35 @@ class TestTheMembersCertificate:
             assert call(node, {**known, "validate_certs": False}, "erlang", "node") == node.name
 
     def test_node_certificate_for_another_host_is_rejected(
-        self, authority: CertificateAuthority, ours: dict[str, str]
+        self, authority: CertificateAuthority, client_options: dict[str, str]
     ) -> None:
-        with undemanding(authority, host="web1.example.net") as node:
-            reason = refusal(node, ours)
+        with server_tls_node(authority, host="web1.example.net") as node:
+            reason = refusal(node, client_options)
             assert f"'web1.example.net', not for '{node.address}'" in reason
             assert "driver_config.tls.check_hostname" in reason
-            assert call(node, {**ours, "check_hostname": False}, "erlang", "node") == node.name
+            assert call(node, {**client_options, "check_hostname": False}, "erlang", "node") == node.name
             assert call(node, {"validate_certs": False}, "erlang", "node") == node.name
 
 
-class TestOurCertificate:
-    def test_missing_client_certificate_is_reported(self, demanding: Beam, ours: dict[str, str]) -> None:
-        reason = refusal(demanding, {"ca_cert": ours["ca_cert"]})
+class TestClientCertificate:
+    def test_missing_client_certificate_is_reported(
+        self, mutual_tls_node: Beam, client_options: dict[str, str]
+    ) -> None:
+        reason = refusal(mutual_tls_node, {"ca_cert": client_options["ca_cert"]})
         assert "set driver_config.tls.client_cert and client_key" in reason
         assert "certificate required" in reason or "handshake failure" in reason
 
     def test_expired_client_certificate_is_reported(
-        self, demanding: Beam, authority: CertificateAuthority, ours: dict[str, str]
+        self, mutual_tls_node: Beam, authority: CertificateAuthority, client_options: dict[str, str]
     ) -> None:
         certificate = str(authority.issue("ansible", expired=True))
-        reason = refusal(demanding, {**ours, "client_cert": certificate})
+        reason = refusal(mutual_tls_node, {**client_options, "client_cert": certificate})
         assert "refuses the driver's certificate (certificate expired): check driver_config.tls.client_cert" in reason
 
     def test_client_certificate_from_another_ca_is_reported(
-        self, demanding: Beam, foreign: CertificateAuthority, ours: dict[str, str]
+        self, mutual_tls_node: Beam, foreign: CertificateAuthority, client_options: dict[str, str]
     ) -> None:
-        reason = refusal(demanding, {**ours, "client_cert": str(foreign.issue("ansible"))})
+        reason = refusal(mutual_tls_node, {**client_options, "client_cert": str(foreign.issue("ansible"))})
         assert "refuses the driver's certificate (unknown ca): check driver_config.tls.client_cert" in reason
 
 
@@ -223,17 +231,17 @@ class TestTlsOnOneSideOnly:
         assert where in caught.value.reason
         assert "TLS handshake within 2 s: check that it uses TLS" in caught.value.reason
 
-    def test_plain_connection_to_a_tls_node_names_the_tls_option(self, demanding: Beam) -> None:
+    def test_plain_connection_to_a_tls_node_names_the_tls_option(self, mutual_tls_node: Beam) -> None:
         with pytest.raises(TlsFailed) as caught:
-            asyncio.run(NodeConnection.open(demanding.name, cookie=COOKIE, port=demanding.port, timeout=20))
-        where = f"{demanding.name} ({demanding.address}:{demanding.port})"
+            asyncio.run(NodeConnection.open(mutual_tls_node.name, cookie=COOKIE, port=mutual_tls_node.port, timeout=20))
+        where = f"{mutual_tls_node.name} ({mutual_tls_node.address}:{mutual_tls_node.port})"
         assert caught.value.reason == f"{where} requires TLS: set driver_config.tls"
 
-    def test_a_frozen_member_is_silent(self, authority: CertificateAuthority, ours: dict[str, str]) -> None:
+    def test_a_frozen_member_is_silent(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
         with beams(1, tls=NodeTls(authority)) as (node,):
             node.freeze()
             with pytest.raises(CallTimeout, match="sent no data and did not finish the TLS handshake") as caught:
-                call(node, ours, "erlang", "node", timeout=2)
+                call(node, client_options, "erlang", "node", timeout=2)
             assert caught.value.silent
             node.thaw()
-            assert call(node, ours, "erlang", "node") == node.name
+            assert call(node, client_options, "erlang", "node") == node.name

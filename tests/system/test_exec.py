@@ -86,7 +86,7 @@ def test_unsettled_member_is_reported_and_never_pruned(tmp_path: Path, monkeypat
         assert result["refused"] == [{"node": "web2", "action": action, "operation": None, "reason": "unsteady"}]
 
 
-def dead_then(directory: Path, change: Callable[[Path], object], strays: tuple[str, ...] = ()) -> str | None:
+def prune_after_change(directory: Path, change: Callable[[Path], object], strays: tuple[str, ...] = ()) -> str | None:
     """Observe web3 as dead, apply ``change``, and return the error of pruning web3. No disconnect command may run."""
     wanted = topology_of(
         {
@@ -117,14 +117,17 @@ def dead_then(directory: Path, change: Callable[[Path], object], strays: tuple[s
 def test_node_that_is_alive_again_after_planning_is_not_pruned(tmp_path: Path) -> None:
     """Some disconnect commands would make the members forget a running node."""
     up = json.dumps([{"name": name, "up": True} for name in ("web1", "web2", "web3")])
-    assert dead_then(tmp_path, lambda at: (at / "web2").write_text(up)) == "nothing was done: the node is alive again"
+    assert (
+        prune_after_change(tmp_path, lambda at: (at / "web2").write_text(up))
+        == "nothing was done: the node is alive again"
+    )
 
 
 @pytest.mark.parametrize("silent", ["web1", "web2", "web4"])
 def test_prune_is_refused_if_an_observed_member_stops_responding(tmp_path: Path, silent: str) -> None:
     """The member can be the prune's observer, another desired node, or another undesired node."""
-    told = dead_then(tmp_path, lambda at: (at / silent).unlink(), strays=("web4",))
-    assert told == f"nothing was done: {silent} stopped responding"
+    problem = prune_after_change(tmp_path, lambda at: (at / silent).unlink(), strays=("web4",))
+    assert problem == f"nothing was done: {silent} stopped responding"
 
 
 def test_failed_prune_is_not_reported_as_done(files: Files) -> None:
@@ -173,8 +176,8 @@ def test_single_failed_list_nodes_call_is_retried(files: Files) -> None:
 def test_connect_without_effect_is_not_reported_as_done(files: Files) -> None:
     result = files.heal(files.names[:2], connect=["true"])
     assert (result["changed"], result["converged"], result["connected"]) == (False, False, [])
-    said = r"10.0.0.\d is not listed by 10.0.0.\d: .*another name"
-    assert re.search(said, result["warnings"][0])
+    expected = r"10.0.0.\d is not listed by 10.0.0.\d: .*another name"
+    assert re.search(expected, result["warnings"][0])
     assert [event["event"] for event in result["events"]] == ["connect_failed"]
 
 

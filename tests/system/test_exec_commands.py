@@ -31,7 +31,7 @@ def files(tmp_path: Path) -> Files:
 
 
 @pytest.mark.parametrize(
-    ("script", "said"),
+    ("script", "expected"),
     [
         (
             "echo 'no route' >&2; echo more >&2; exit 3",
@@ -49,16 +49,16 @@ def files(tmp_path: Path) -> Files:
         ("sleep 60 & echo 10.0.0.2", "a child process did not close its output within 3 s"),
     ],
 )
-def test_failed_list_nodes_command_makes_the_member_unreachable(files: Files, script: str, said: str) -> None:
-    waits = re.search(r"within (\d+) s", said)
+def test_failed_list_nodes_command_makes_the_member_unreachable(files: Files, script: str, expected: str) -> None:
+    waits = re.search(r"within (\d+) s", expected)
     found = reason(files, script, driver_config={"timeout": int(waits[1]) if waits else 60})
-    assert said in found
+    assert expected in found
     assert found.isprintable()
     assert len(found) < 300
 
 
 @pytest.mark.parametrize(
-    ("script", "said"),
+    ("script", "expected"),
     [
         ("echo 10.0.0.2", "list_nodes printed invalid JSON: Extra data in line 1"),
         ("true", "list_nodes printed invalid JSON"),
@@ -66,7 +66,7 @@ def test_failed_list_nodes_command_makes_the_member_unreachable(files: Files, sc
         ("""echo '{"n": "10.0.0.2"}'""", "driver_config.path does not match a list of strings"),
     ],
 )
-def test_json_output_without_a_name_list_makes_the_member_unreachable(files: Files, script: str, said: str) -> None:
+def test_json_output_without_a_name_list_makes_the_member_unreachable(files: Files, script: str, expected: str) -> None:
     one = files.names[0]
     test = f"""if [ "$1" = {one} ]; then {script}; else echo '{{"n": []}}'; fi"""
     options: dict[str, Any] = {
@@ -74,7 +74,7 @@ def test_json_output_without_a_name_list_makes_the_member_unreachable(files: Fil
         "driver_config": {"format": "json", "path": "n"},
     }
     result = with_warnings(inspect(topology_of(files.topology(**options))))
-    assert said in result["unreachable_nodes"][one]
+    assert expected in result["unreachable_nodes"][one]
     assert set(result["views"]) == set(files.names[1:])
 
 
@@ -147,7 +147,7 @@ def test_undesired_member_is_queried_only_if_its_name_contains_an_address(files:
 
 
 @pytest.mark.parametrize(
-    ("options", "said"),
+    ("options", "expected"),
     [
         ({"list_nodes": ["ls", "{nod}"]}, "list_nodes[1]: '{nod}' is not a placeholder here"),
         ({"disconnect": ["rm", "{"]}, "disconnect[1]: unmatched brace"),
@@ -158,11 +158,13 @@ def test_undesired_member_is_queried_only_if_its_name_contains_an_address(files:
         ({"driver_config": {"cookie": "x"}}, "driver_config.cookie: is not an option of 'exec'"),
     ],
 )
-def test_invalid_options_are_rejected_before_any_command_runs(files: Files, options: dict[str, Any], said: str) -> None:
+def test_invalid_options_are_rejected_before_any_command_runs(
+    files: Files, options: dict[str, Any], expected: str
+) -> None:
     ran = files.directory / "ran"
     with pytest.raises(OptionError) as caught:
         files.heal(**{"list_nodes": ["touch", str(ran)], **options})
-    assert said in str(caught.value)
+    assert expected in str(caught.value)
     assert not ran.exists()
 
 

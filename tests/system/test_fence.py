@@ -66,9 +66,9 @@ def test_fenced_node_is_unreachable_without_the_fence_option() -> None:
 
 
 def test_foreign_node_with_another_cookie_is_not_treated_as_fenced() -> None:
-    with beams(2) as nodes, beams(1, cookie="another-cookie", port=nodes[0].port) as strangers:
-        result = heal([*nodes, *strangers], policy=FENCE)
-        assert "cookie rejected" in result["unreachable_nodes"][strangers[0].name]
+    with beams(2) as nodes, beams(1, cookie="another-cookie", port=nodes[0].port) as foreign_nodes:
+        result = heal([*nodes, *foreign_nodes], policy=FENCE)
+        assert "cookie rejected" in result["unreachable_nodes"][foreign_nodes[0].name]
         assert is_whole(nodes)
 
 
@@ -86,8 +86,10 @@ def test_two_fenced_nodes_are_unfenced_in_one_run() -> None:
 
 def test_incomplete_cookie_change_is_rolled_back(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make the fence's final check fail, as if one peer had kept the old cookie."""
-    gap = replaced(_erlang_fence._FENCE, match(EMPTY, _erlang_fence._STILL_OTHER), match(EMPTY, atom("one")))
-    monkeypatch.setattr(_erlang_fence, "_FENCE", gap)
+    failing_fence = replaced(
+        _erlang_fence._FENCE, match(EMPTY, _erlang_fence._PEERS_WITH_OLD_COOKIE), match(EMPTY, atom("one"))
+    )
+    monkeypatch.setattr(_erlang_fence, "_FENCE", failing_fence)
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes

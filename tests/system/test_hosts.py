@@ -15,11 +15,11 @@ from tests.harness.erlang.hosts import hosts, network
 from tests.harness.waiting import wait_until
 
 # Declare a peer dead after 3 seconds instead of 60, and give up a connect after 2.
-SOON = ("-kernel", "net_ticktime", "3", "-kernel", "net_setuptime", "2")
+SHORT_TIMEOUTS = ("-kernel", "net_ticktime", "3", "-kernel", "net_setuptime", "2")
 
 
 def test_network_partition_is_healed_once_the_network_is_restored() -> None:
-    with network(3, 2) as net, hosts(net, *SOON) as nodes:
+    with network(3, 2) as net, hosts(net, *SHORT_TIMEOUTS) as nodes:
         here, there = nodes[:3], nodes[3:]
         result = net.converge(nodes)
         assert (result["changed"], result["converged"]) == (True, True), result

@@ -20,15 +20,15 @@ def authority(tmp_path: Path) -> CertificateAuthority:
     return CertificateAuthority(tmp_path)
 
 
-def made(**tls: Any) -> Tls:
+def build_tls(**tls: Any) -> Tls:
     found = tls_of({"tls": {key: str(value) if isinstance(value, Path) else value for key, value in tls.items()}})
     assert found
     return found
 
 
-def refused(**tls: Any) -> OptionError:
+def option_error(**tls: Any) -> OptionError:
     with pytest.raises(OptionError) as caught:
-        made(**tls)
+        build_tls(**tls)
     assert str(caught.value).startswith(f"{caught.value.option}: ")
     assert "PRIVATE" not in str(caught.value)
     return caught.value
@@ -48,17 +48,17 @@ def test_tls_is_off_when_the_option_is_unset() -> None:
 
 
 def test_defaults_verify_with_the_system_ca_store() -> None:
-    tls = made()
+    tls = build_tls()
     assert tls.context.verify_mode == ssl.CERT_REQUIRED
     assert tls.context.minimum_version == ssl.TLSVersion.TLSv1_2
     assert (tls.check_hostname, tls.has_certificate) == (True, False)
 
 
 def test_disabling_validation_also_disables_the_hostname_check() -> None:
-    tls = made(validate_certs=False)
+    tls = build_tls(validate_certs=False)
     assert tls.context.verify_mode == ssl.CERT_NONE
     assert not tls.check_hostname
-    tls = made(check_hostname=False)
+    tls = build_tls(check_hostname=False)
     assert tls.context.verify_mode == ssl.CERT_REQUIRED
     assert not tls.check_hostname
 
@@ -66,14 +66,14 @@ def test_disabling_validation_also_disables_the_hostname_check() -> None:
 def test_key_and_certificate_can_be_in_one_file_or_two(authority: CertificateAuthority) -> None:
     both = authority.issue("me")
     certificate, key = split(both)
-    assert made(client_cert=both).has_certificate
-    assert made(client_cert=certificate, client_key=key, ca_cert=authority.certificate).has_certificate
+    assert build_tls(client_cert=both).has_certificate
+    assert build_tls(client_cert=certificate, client_key=key, ca_cert=authority.certificate).has_certificate
 
 
 def test_ca_cert_replaces_the_system_store_and_may_contain_comments(authority: CertificateAuthority) -> None:
     with_comment = authority.directory / "comment.crt"
     with_comment.write_text("Prüfstelle der Tests\n" + authority.certificate.read_text(), encoding="utf-8")
-    assert made(ca_cert=with_comment).context.cert_store_stats()["x509"] == 1
+    assert build_tls(ca_cert=with_comment).context.cert_store_stats()["x509"] == 1
 
 
 @pytest.mark.parametrize("key", ["ca_cert", "client_cert"])
@@ -94,7 +94,7 @@ def test_file_without_a_certificate_is_rejected(tmp_path: Path, key: str, conten
     path = tmp_path / "file.pem"
     if content is not None:
         path.write_bytes(content)
-    error = refused(**{key: path})
+    error = option_error(**{key: path})
     assert error.option == f"driver_config.tls.{key}"
     assert error.problem == problem.format(path=path)
 
@@ -109,41 +109,41 @@ def test_file_without_a_certificate_is_rejected(tmp_path: Path, key: str, conten
     ],
 )
 def test_unreadable_path_is_rejected(key: str, path: str, problem: str) -> None:
-    assert refused(**{key: path}).problem == problem
+    assert option_error(**{key: path}).problem == problem
 
 
 def test_key_of_another_certificate_is_rejected(authority: CertificateAuthority) -> None:
     certificate, _key = split(authority.issue("me"))
     _other, key = split(authority.issue("other"))
-    error = refused(client_cert=certificate, client_key=key)
+    error = option_error(client_cert=certificate, client_key=key)
     assert error.option == "driver_config.tls.client_key"
     assert error.problem == f"the key in {str(key)!r} does not match the certificate in {str(certificate)!r}"
 
 
 def test_missing_key_or_certificate_is_rejected(authority: CertificateAuthority, tmp_path: Path) -> None:
     certificate, key = split(authority.issue("me"))
-    error = refused(client_cert=certificate)
+    error = option_error(client_cert=certificate)
     assert error.option == "driver_config.tls.client_cert"
     assert "no private key" in error.problem
     assert "client_key" in error.problem
-    error = refused(client_cert=certificate, client_key=certificate)
+    error = option_error(client_cert=certificate, client_key=certificate)
     assert error.option == "driver_config.tls.client_key"
-    error = refused(client_cert=certificate, client_key=tmp_path / "gone")
+    error = option_error(client_cert=certificate, client_key=tmp_path / "gone")
     assert (error.option, error.problem) == ("driver_config.tls.client_key", f"there is no file '{tmp_path}/gone'")
-    error = refused(client_key=key)
+    error = option_error(client_key=key)
     assert (error.option, error.problem) == ("driver_config.tls.client_cert", "is required by client_key")
 
 
 def test_corrupt_key_is_rejected_without_being_shown(authority: CertificateAuthority) -> None:
     certificate, key = split(authority.issue("me"))
     key.write_text("-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n")
-    error = refused(client_cert=certificate, client_key=key)
+    error = option_error(client_cert=certificate, client_key=key)
     assert error.option == "driver_config.tls.client_key"
     assert error.problem.startswith(f"the key in {str(key)!r} cannot be used: ")
     assert "c2VjcmV0" not in str(error)
 
 
 def test_encrypted_key_is_rejected_without_a_prompt(authority: CertificateAuthority) -> None:
-    error = refused(client_cert=authority.issue("me", passphrase=b"hush"))
+    error = option_error(client_cert=authority.issue("me", passphrase=b"hush"))
     assert error.option == "driver_config.tls.client_cert"
     assert "is encrypted" in error.problem

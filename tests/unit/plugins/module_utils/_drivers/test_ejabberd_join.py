@@ -28,7 +28,7 @@ OK = Atom("ok")
 NODEDOWN = (Atom("badrpc"), Atom("nodedown"))
 
 
-class Lists:
+class FakeMembers:
     """A fake BeamMembers that returns ``before`` until the first call, then each of ``after`` in turn."""
 
     def __init__(self, before: dict[str, View], answer: Any, *after: dict[str, View]) -> None:
@@ -71,7 +71,7 @@ def alone(*names: str) -> dict[str, View]:
     return {name: View(name, frozenset()) for name in names}
 
 
-def done(work: Callable[..., Any], lists: Lists, action: Action) -> str | None:
+def run_action(work: Callable[..., Any], lists: FakeMembers, action: Action) -> str | None:
     found: dict[Action, Outcome] = {}
     virtual_time.run(work(lists, [action], [Node(ONE), Node(TWO)], found.__setitem__))
     assert list(found) == [action]
@@ -79,52 +79,52 @@ def done(work: Callable[..., Any], lists: Lists, action: Action) -> str | None:
     return None if isinstance(outcome, Done) else outcome.reason
 
 
-def join(lists: Lists) -> str | None:
+def join(lists: FakeMembers) -> str | None:
     action = Action("connect", TWO, "missing", ONE)
-    return done(lambda members, *rest: Joiner(members).connect(*rest), lists, action)
+    return run_action(lambda members, *rest: Joiner(members).connect(*rest), lists, action)
 
 
-def leave(lists: Lists, observer: str) -> str | None:
+def leave(lists: FakeMembers, observer: str) -> str | None:
     action = Action("prune", THREE, "not_desired", observer)
-    return done(lambda members, *rest: Leaver(members).prune(*rest), lists, action)
+    return run_action(lambda members, *rest: Leaver(members).prune(*rest), lists, action)
 
 
 def test_a_join_is_done_once_both_list_each_other() -> None:
     """The join returns ok before any member lists the node, and the node is unreachable while it starts."""
     starting = {ONE: View(ONE, frozenset([TWO]))}
-    assert join(Lists(alone(ONE, TWO), OK, starting, starting, alone(ONE, TWO), table(ONE, TWO))) is None
+    assert join(FakeMembers(alone(ONE, TWO), OK, starting, starting, alone(ONE, TWO), table(ONE, TWO))) is None
 
 
 def test_join_that_returns_ok_but_is_never_listed_fails() -> None:
-    assert "do not list each other" in str(join(Lists(alone(ONE, TWO), OK)))
+    assert "do not list each other" in str(join(FakeMembers(alone(ONE, TWO), OK)))
 
 
 @pytest.mark.parametrize("answer", [OK, NODEDOWN, ConnectionLost("x@3 broke off")])
 @pytest.mark.parametrize("observer", [ONE, THREE])
 def test_leave_succeeds_once_no_member_lists_the_node_whatever_the_call_returned(answer: Any, observer: str) -> None:
-    assert leave(Lists(table(ONE, TWO, THREE), answer, table(ONE, TWO)), observer) is None
+    assert leave(FakeMembers(table(ONE, TWO, THREE), answer, table(ONE, TWO)), observer) is None
 
 
 @pytest.mark.parametrize(
-    ("answer", "told"),
+    ("answer", "expected"),
     [(OK, "a member still lists it"), (NODEDOWN, "leave returned badrpc nodedown; a member still lists it")],
 )
-def test_leave_fails_while_a_member_lists_the_node_whatever_the_call_returned(answer: Any, told: str) -> None:
-    problem = leave(Lists(table(ONE, TWO, THREE), answer, table(ONE, TWO, THREE, down=[THREE])), THREE)
-    assert str(problem).endswith(told)
+def test_leave_fails_while_a_member_lists_the_node_whatever_the_call_returned(answer: Any, expected: str) -> None:
+    problem = leave(FakeMembers(table(ONE, TWO, THREE), answer, table(ONE, TWO, THREE, down=[THREE])), THREE)
+    assert str(problem).endswith(expected)
 
 
 def test_no_member_is_removed_while_the_member_lists_disagree() -> None:
     """The cluster was partitioned after the plan was made."""
-    apart = {**table(ONE, TWO, THREE, down=[TWO, THREE]), **table(ONE, TWO, THREE, down=[ONE, THREE])}
-    lists = Lists(apart, OK)
+    partitioned = {**table(ONE, TWO, THREE, down=[TWO, THREE]), **table(ONE, TWO, THREE, down=[ONE, THREE])}
+    lists = FakeMembers(partitioned, OK)
     problem = str(leave(lists, ONE))
     assert problem.startswith("nothing was done")
     assert "x@1 and x@2" in problem
     assert not lists.calls
 
 
-class Slow(Lists):
+class SlowMembers(FakeMembers):
     """A fake whose calls take ten seconds each."""
 
     async def call(self, name: str, call: RemoteCall, extra: float = 0.0) -> Any:
@@ -134,19 +134,21 @@ class Slow(Lists):
 
 def test_interruption_takes_effect_between_two_joins() -> None:
     actions = [Action("connect", joiner, "missing", ONE) for joiner in (TWO, THREE)]
-    lists = Slow(alone(ONE, TWO, THREE), OK, {**table(ONE, TWO), **alone(THREE)})
-    assert outcomes_at(5, Joiner(cast(BeamMembers, lists)).connect, actions) == {actions[0]: Done()}
+    lists = SlowMembers(alone(ONE, TWO, THREE), OK, {**table(ONE, TWO), **alone(THREE)})
+    assert outcomes_when_interrupted(5, Joiner(cast(BeamMembers, lists)).connect, actions) == {actions[0]: Done()}
     assert len(lists.calls) == 1
 
 
 def test_interruption_takes_effect_between_two_leaves_and_the_first_is_verified() -> None:
     actions = [Action("prune", leaver, "not_desired", leaver) for leaver in (THREE, FOUR)]
-    lists = Slow(table(ONE, TWO, THREE, FOUR), OK, table(ONE, TWO, FOUR))
-    assert outcomes_at(5, Leaver(cast(BeamMembers, lists)).prune, actions) == {actions[0]: Done()}
+    lists = SlowMembers(table(ONE, TWO, THREE, FOUR), OK, table(ONE, TWO, FOUR))
+    assert outcomes_when_interrupted(5, Leaver(cast(BeamMembers, lists)).prune, actions) == {actions[0]: Done()}
     assert len(lists.calls) == 1
 
 
-def outcomes_at(second: float, work: Callable[..., Any], actions: Sequence[Action]) -> dict[Action, Outcome]:
+def outcomes_when_interrupted(
+    second: float, work: Callable[..., Any], actions: Sequence[Action]
+) -> dict[Action, Outcome]:
     """Interrupt a stage at the given second, and return the outcomes that it reported."""
     found: dict[Action, Outcome] = {}
 

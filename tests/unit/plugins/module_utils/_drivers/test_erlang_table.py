@@ -48,9 +48,9 @@ def test_malformed_probe_reply_is_an_error(answer) -> None:
 
 def test_mesh_only_skips_the_member_table_probe() -> None:
     for mesh_only in (False, True):
-        asked = StateQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
-        assert (b"rabbit" in asked) != mesh_only
-        assert (b"mnesia" in asked) != mesh_only
+        query = StateQuery(["app@10.0.0.1"], 1.0, mesh_only).with_global.encoded
+        assert (b"rabbit" in query) != mesh_only
+        assert (b"mnesia" in query) != mesh_only
 
 
 @pytest.mark.parametrize(

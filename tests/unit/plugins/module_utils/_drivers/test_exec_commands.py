@@ -52,7 +52,7 @@ def test_any_literal_argument_can_be_escaped(word) -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "option", "said"),
+    ("words", "option", "message"),
     [
         (None, "list_nodes", "is required by driver 'exec'"),
         ([], "list_nodes", "is required by driver 'exec'"),
@@ -81,11 +81,11 @@ def test_any_literal_argument_can_be_escaped(word) -> None:
         (["serf members -token=x"], "list_nodes[0]", "list of arguments, such as"),
     ],
 )
-def test_invalid_command_is_reported_with_its_option_and_value(words, option, said) -> None:
+def test_invalid_command_is_reported_with_its_option_and_value(words, option, message) -> None:
     with pytest.raises(OptionError) as caught:
         parse_template("list_nodes", words, OBSERVER)
     assert caught.value.option == option
-    assert said in str(caught.value)
+    assert message in str(caught.value)
     assert "token" not in str(caught.value)
 
 

@@ -49,7 +49,7 @@ def test_json_format_yields_alive_down_and_unsettled_names() -> None:
 
 
 @pytest.mark.parametrize(
-    ("config", "output", "said"),
+    ("config", "output", "message"),
     [
         (LINES, b"web1\n-rf\n", "list_nodes printed '-rf', which is not a valid node name"),
         (LINES, b"web1 alive\n", "'web1 alive'"),
@@ -73,10 +73,10 @@ def test_json_format_yields_alive_down_and_unsettled_names() -> None:
         ({**NAMES, "down_path": "gone"}, {"members": []}, "driver_config.down_path finds nothing"),
     ],
 )
-def test_invalid_output_is_an_error_and_not_an_empty_view(config, output, said) -> None:
+def test_invalid_output_is_an_error_and_not_an_empty_view(config, output, message) -> None:
     with pytest.raises(UnreachableError) as caught:
         read(config, output)
-    assert said in caught.value.reason
+    assert message in caught.value.reason
     assert len(caught.value.reason) < 300
     assert caught.value.reason.isprintable()
 
@@ -89,7 +89,7 @@ def test_random_output_parses_or_raises_unreachable_error(output) -> None:
 
 
 @pytest.mark.parametrize(
-    ("config", "option", "said"),
+    ("config", "option", "message"),
     [
         ({**LINES, "path": "a"}, "path", "needs driver_config.format to be 'json'"),
         ({**LINES, "down_path": "a"}, "down_path", "needs driver_config.format to be 'json'"),
@@ -100,11 +100,11 @@ def test_random_output_parses_or_raises_unreachable_error(output) -> None:
         ({**SERF, "path": "(" * 3000 + "a" + ")" * 3000}, "path", "is nested too deeply"),
     ],
 )
-def test_invalid_output_options_are_rejected(config, option, said) -> None:
+def test_invalid_output_options_are_rejected(config, option, message) -> None:
     with pytest.raises(OptionError) as caught:
         parser_for(config)
     assert caught.value.option == f"driver_config.{option}"
-    assert said in str(caught.value)
+    assert message in str(caught.value)
 
 
 def test_jmespath_is_required_only_for_the_json_format(monkeypatch: pytest.MonkeyPatch) -> None:

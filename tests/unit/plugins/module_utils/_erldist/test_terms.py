@@ -126,7 +126,7 @@ def test_subclass_of_int_is_encoded_as_an_integer() -> None:
 
 
 @pytest.mark.parametrize(
-    "no_term",
+    "value",
     [
         "text",
         None,
@@ -200,7 +200,7 @@ MALFORMED = {
 }
 
 
-@pytest.mark.parametrize("bomb", MALFORMED.values(), ids=MALFORMED)
+@pytest.mark.parametrize("malformed", MALFORMED.values(), ids=MALFORMED)
 def test_malformed_term_is_rejected_quickly(malformed: bytes) -> None:
     def decode_malformed() -> None:
         with pytest.raises(TermError):
