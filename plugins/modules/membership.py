@@ -240,7 +240,7 @@ unreachable_nodes:
   returned: always
   type: dict
   sample:
-    chat@10.0.0.9: "no epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
+    chat@10.0.0.9: "cannot connect to epmd for chat@10.0.0.9 on 10.0.0.9:4369: Connection refused"
 verdict:
   description:
     - The state of the topology in one word. It is the first of the following values that applies.

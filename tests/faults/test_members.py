@@ -68,7 +68,7 @@ def test_a_member_that_accepts_and_never_answers(rows: list[Row]) -> None:
         with five.fault("a sixth that accepts and never answers"):
             want(five, [*(node.name for node in five.nodes), silent])
         did_not_answer(five, silent)
-        assert all("said nothing" in result["unreachable_nodes"][silent] for result in five.results)
+        assert all("sent no data" in result["unreachable_nodes"][silent] for result in five.results)
         wait_whole(five.nodes)
 
 

@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.v
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import replies as etcd_answers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec import output
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import decoder, epmd
-from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import Switchboard
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.calls import PendingCalls
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.handshake import Handshake
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import TermError
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import resources, stream
@@ -64,7 +64,7 @@ def view(data: bytes) -> bool:
 def message(data: bytes) -> bool:
     """One frame of an open connection."""
     try:
-        Switchboard("me@127.0.0.1", 4, "app@10.0.0.1 (10.0.0.1:9100)").take(data)
+        PendingCalls("me@127.0.0.1", 4, "app@10.0.0.1 (10.0.0.1:9100)").take(data)
     except TermError:
         return False
     return True
@@ -213,7 +213,7 @@ def exec_json(data: bytes) -> bool:
 
 
 def _exec(data: bytes, driver_config: dict[str, object]) -> bool:
-    read = output.reader_of(driver_config)
+    read = output.parser_for(driver_config)
     try:
         read(data)
     except ClusterError:

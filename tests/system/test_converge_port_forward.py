@@ -180,4 +180,6 @@ def test_without_the_right_nothing_is_done(pods: Pods) -> None:
     pods.api.restrict(None)
     with pytest.raises(RoundError) as raised:
         pods.converge(epmd_port=4370)
-    assert "no epmd for app@10.64.0.1 on 127.0.0.1:4370 of pod 'prod/chat-0': Connection refused" in str(raised.value)
+    assert "cannot connect to epmd for app@10.64.0.1 on 127.0.0.1:4370 of pod 'prod/chat-0': Connection refused" in str(
+        raised.value
+    )

@@ -130,7 +130,7 @@ def test_silent_hosts_are_asked_all_at_once(tmp_path: Path) -> None:
         with within(2, work=4):
             found = read(write(tmp_path, *addresses), epmd_port=port, timeout=2)
     assert (found.status, found.nodes, len(found.reasons)) == (FAILED, (), 50)
-    assert found.reasons[0].startswith(f"host {addresses[0]}: epmd on {addresses[0]}:{port} took the connection")
+    assert found.reasons[0].startswith(f"host {addresses[0]}: epmd on {addresses[0]}:{port} accepted the connection")
 
 
 def test_something_else_than_an_epmd_or_no_such_host_fails(tmp_path: Path) -> None:
@@ -164,7 +164,7 @@ def test_the_mesh_follows_the_file_and_a_host_that_does_not_answer_costs_nobody_
         write(tmp_path, *addresses[:2], "10.64.255.1")  # the router, which has no epmd
         result = net.converge([], **source)
         assert (result["status"], result["pruned"], result["changed"]) == (PARTIAL, [], False), result
-        assert result["reasons"] == ["host 10.64.255.1: no epmd on 10.64.255.1:4369: Connection refused"]
+        assert result["reasons"] == ["host 10.64.255.1: cannot connect to epmd on 10.64.255.1:4369: Connection refused"]
         assert lost(nodes) == {}
 
         (tmp_path / NAME).write_text(f"'{addresses[0]}'.\n'{addresses[1]}'")  # being written

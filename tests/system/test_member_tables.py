@@ -110,7 +110,7 @@ def test_a_member_off_the_list_is_not_cut_off(two: list[Rabbit], options: dict[s
         result = heal([one], check=check, **options)
         assert stays_as_it_is(result)
         assert refused(result) == {("prune", other.name, "other_membership")}
-        assert any("driver rabbitmq removes it" in warning for warning in result["warnings"])
+        assert any("use driver rabbitmq to remove it" in warning for warning in result["warnings"])
     back = heal(two, **options)
     assert stays_as_it_is(back)
     assert refused(back) == set()

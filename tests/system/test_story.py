@@ -89,7 +89,7 @@ def test_a_member_that_discovery_does_not_list(world: World) -> None:
 def test_a_node_that_is_listed_by_another_name(world: World) -> None:
     told = _told(world, world.renamed.name)
     assert f"answers as {world.renamed.name!r}" in told["handshake"]
-    assert told["now"].startswith("see that the name is the node's own")
+    assert told["now"].startswith("check that the node name is correct")
 
 
 @pytest.mark.parametrize("callback", ["default", "minimal", "oneline", "stats_json"])

@@ -129,10 +129,16 @@ def test_a_side_that_takes_nothing_any_more_holds_nothing_up(api: KubeDouble) ->
 
 
 def test_nothing_listens(api: KubeDouble, echo: tuple[str, int]) -> None:
-    assert why(api) == "no epmd for chat@10.1.0.1 on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
+    assert (
+        why(api)
+        == "cannot connect to epmd for chat@10.1.0.1 on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
+    )
     port = free_port(echo[0])
     reason = why(api, port=port)
-    assert reason == f"chat@10.1.0.1 (127.0.0.1:{port} of pod 'prod/chat-0') takes no connection: Connection refused"
+    assert (
+        reason
+        == f"chat@10.1.0.1 (127.0.0.1:{port} of pod 'prod/chat-0') did not accept the connection: Connection refused"
+    )
 
 
 def test_what_listens_is_no_node(api: KubeDouble, echo: tuple[str, int]) -> None:
@@ -144,7 +150,7 @@ def test_the_kubelet_cannot_reach_the_pod(api: KubeDouble) -> None:
         raise OSError(errno.ETIMEDOUT, "Connection timed out")
 
     api.forward("chat-0", connect)
-    assert "takes no connection: error forwarding port 9100 to pod chat-0" in why(api, port=9100)
+    assert "did not accept the connection: error forwarding port 9100 to pod chat-0" in why(api, port=9100)
 
 
 @pytest.mark.parametrize(
@@ -178,7 +184,7 @@ def documented_rules(role: str) -> list[dict[str, Any]]:
 
 def test_the_documented_rights_are_enough_and_none_is_too_much(api: KubeDouble) -> None:
     rules = documented_rules("selfheal-reach")
-    refused = "no epmd for chat@10.1.0.1 on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
+    refused = "cannot connect to epmd for chat@10.1.0.1 on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
     api.restrict(rules)
     assert (why(api), why(api, STRAY)) == (refused, refused)
     for rule in rules:
@@ -259,7 +265,7 @@ def test_an_error_that_is_not_fit_to_be_printed(api: KubeDouble) -> None:
 
 def test_a_message_beyond_all_bounds(api: KubeDouble) -> None:
     api.add_fault(websocket(b"\x00\x11\x11", b"\x01\x11\x11", b"\x00" * (2 << 20)), {"on": "/portforward"})
-    assert "what answers as epmd" in why(api)
+    assert "is not epmd" in why(api)
 
 
 def test_a_port_forward_that_hangs(api: KubeDouble) -> None:
@@ -279,5 +285,5 @@ def test_a_port_that_never_answers_is_silent(api: KubeDouble) -> None:
     api.forward("chat-0", lambda _port: far)
     with near:
         reason = why(api, port=9100, timeout=1)
-    assert "said nothing and did not finish the handshake within" in reason
+    assert "sent no data and did not finish the handshake within" in reason
     assert reason.endswith("(port-forward to pod 'prod/chat-0')")

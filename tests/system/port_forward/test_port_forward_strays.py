@@ -17,7 +17,7 @@ from tests.harness.kubernetes.port_forward import STRAY, failure, why
 
 def test_a_node_without_a_pod(api: KubeDouble) -> None:
     node = Node("chat@10.1.0.1", "10.1.0.1", attributes={"pod_name": None, "namespace": "prod"})
-    assert why(api, node).startswith("chat@10.1.0.1: discovery does not say which pod it is")
+    assert why(api, node).startswith("chat@10.1.0.1: discovery did not report the node's pod")
     assert api.requests == []
 
 
@@ -27,14 +27,14 @@ def test_a_node_without_a_pod(api: KubeDouble) -> None:
 )
 def test_a_stray_is_found_by_its_address(api: KubeDouble, mode: str, name: str) -> None:
     reason = why(api, Node(name), mode=mode)
-    assert reason == f"no epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
+    assert reason == f"cannot connect to epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
     assert [request.query.get("fieldSelector") for request in api.requests] == ["status.podIP=10.1.0.1", None]
 
 
 def test_a_stray_of_a_stateful_set_needs_no_look_up(api: KubeDouble) -> None:
     name = "chat@chat-0.chat.prod.svc.cluster.local"
     reason = why(api, Node(name), mode="hostname", service_name="chat")
-    assert reason == f"no epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
+    assert reason == f"cannot connect to epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
     assert len(api.requests) == 1
 
 
@@ -70,9 +70,9 @@ def test_a_stray_that_cannot_be_sought(api: KubeDouble) -> None:
     api.fail(500)
     reason = why(api, STRAY)
     assert reason.startswith(
-        "chat@10.1.0.1: discovery does not list it, and its pod cannot be searched for: list pods in name"
+        "chat@10.1.0.1: discovery does not list it, and the search for its pod failed: list pods in name"
     )
     api.heal()
     api.hang()
     with within(1, work=2):
-        assert re.search("was not found in time|gave no complete answer", why(api, STRAY, timeout=1))
+        assert re.search("search for its pod timed out|gave no complete answer", why(api, STRAY, timeout=1))

@@ -210,7 +210,7 @@ def test_who_was_not_read_is_unreachable_and_not_alone() -> None:
     cluster = Cluster("abc")
     cluster.list = lambda: {"views": {"a": ["b", "c"], "b": ["a", "c"]}}
     end = cluster.run()
-    assert end["result"]["unreachable_nodes"] == {"c": "the tasks that list did not read it"}
+    assert end["result"]["unreachable_nodes"] == {"c": "the list_nodes tasks reported nothing for this node"}
     assert cluster.made() == ["discover", "list", "end"]
 
 
@@ -249,9 +249,9 @@ def test_a_run_that_never_comes_to_rest_ends(monkeypatch: pytest.MonkeyPatch) ->
         ({"views": []}, "converge_views is not a dictionary"),
         ({"views": {"a": "b"}}, "converge_views['a'] is not a list of names"),
         ({"views": {"a": [1]}}, "converge_views['a'] is not a list of names"),
-        ({"views": {"a": []}, "down": {"b": []}}, "converge_down['b'] is of an observer that"),
+        ({"views": {"a": []}, "down": {"b": []}}, "converge_down['b'] names an observer that"),
         ({"views": {"a": []}, "unreachable": ["b"]}, "converge_unreachable is not a dictionary"),
-        ({"views": {"a": []}, "unreachable": {"a": "x"}}, "'a' is in converge_views and in converge_unreachable"),
+        ({"views": {"a": []}, "unreachable": {"a": "x"}}, "'a' is in both converge_views and converge_unreachable"),
     ],
 )
 def test_views_that_are_none_change_nothing(listed: dict[str, Any], expected: str) -> None:
