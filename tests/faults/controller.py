@@ -68,7 +68,7 @@ def _main() -> None:
 
     order = json.loads(sys.stdin.readline())
     if order["kill"]:
-        _die_in(_result.RunRecord, *order["kill"])
+        kill_in_phase(_result.RunRecord, *order["kill"])
     topology = topology_of(order["topology"])
     print("ready", flush=True)
     sys.stdin.readline()
@@ -77,7 +77,7 @@ def _main() -> None:
     json.dump((began, time.monotonic(), result), sys.stdout)
 
 
-def _die_in(record: Any, phase: str, after: float) -> None:
+def kill_in_phase(record: Any, phase: str, after: float) -> None:
     timed = record.timed
 
     @contextmanager

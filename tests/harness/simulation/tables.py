@@ -1,0 +1,143 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The base of simulated clusters with a member table, and the liveness property that is checked on them.
+
+The property: from any state that random faults and runs can reach, if a quorum is left and the faults stop, further
+runs reach ``whole``. The only help allowed is a remedy that a run states in its messages.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import random
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, TopologyState
+
+from tests.harness.simulation import virtual_time
+from tests.harness.simulation.runs import Clock
+
+Result = dict[str, Any]
+"""The result of ``membership``, with its ``warnings``."""
+
+_MOST_FAULTS = 6
+_MOST_RUNS = 60
+_RUN_INTERVAL = 60
+_POLICY_REMEDIES = {"drain": True, "max_prune": "100%", "min_tolerance": 0, "prune_live": True, "silent_is_dead": True}
+"""The value that an operator gives to a policy option when a message names it."""
+
+
+class SimulatedTable(ABC):
+    """A cluster, its source and its operator. ``history`` has a line for each fault, run and remedy.
+
+    ``policy`` starts with the defaults, so that the runs meet the refusals that users meet.
+    """
+
+    driver_name: str
+
+    def __init__(self, seed: int, state_directory: Path) -> None:
+        self.rng = random.Random(seed)
+        self.history: list[str] = []
+        self.policy: dict[str, Any] = {"absent_for": self.rng.choice((0, 0, 180))}
+        self.driver_config: dict[str, Any] = {}
+        self._state_directory = state_directory
+        self._clock = Clock()
+
+    @abstractmethod
+    def listed_nodes(self) -> list[Node]:
+        """Return what the source lists."""
+
+    @abstractmethod
+    def driver(self, topology: Topology) -> Driver: ...
+
+    @abstractmethod
+    def faults(self) -> Sequence[Callable[[], str]]:
+        """Return functions that each inject a random fault, and return its description or ``""`` if there is none."""
+
+    @abstractmethod
+    def end_faults(self) -> None:
+        """Heal the network, and start the listed servers that can start by themselves."""
+
+    @abstractmethod
+    def has_quorum(self) -> bool: ...
+
+    @abstractmethod
+    def lists_a_member(self) -> bool:
+        """Return True if the source lists a running, voting member. Otherwise no run can find the cluster."""
+
+    @abstractmethod
+    def is_whole(self) -> bool:
+        """Return True if exactly the listed servers are running, voting members."""
+
+    @abstractmethod
+    def start_added(self, result: Result) -> Iterator[str]:
+        """Start the servers for which a run has returned start options. Yield each action."""
+
+    @abstractmethod
+    def apply_remedies(self, message: str) -> Iterator[str]:
+        """Do what one message advises, except for the policy options in ``_POLICY_REMEDIES``. Yield each action."""
+
+    def run(self) -> Result:
+        """Run the real reconciler once, a minute after the run before."""
+        options = {"driver": self.driver_name, "driver_config": self.driver_config, "policy": self.policy}
+        topology = topology_of({"topology": "table", "strategy": "static", "config": {"nodes": []}, **options})
+        state = TopologyState(topology, str(self._state_directory), backend=Backend(clock=self._clock))
+        record = RunRecord(topology.name, False)
+        self._clock.passes(_RUN_INTERVAL)
+
+        async def poll(_attempt: int, delay: float) -> Discovery:
+            await asyncio.sleep(delay)
+            return Discovery.complete(self.listed_nodes())
+
+        with suppress(RoundAborted):
+            virtual_time.run(Reconciler(topology, self.driver(topology), record, poll, state).converge(False, 5))
+        result: Result = {**record.membership_result(), "warnings": record.warnings}
+        steps = [f"{step['operation']} {step['node']} {step['state']}" for step in result["steps"]]
+        refusals = [f"{refusal['node']} refused: {refusal['reason']}" for refusal in result["refused"]]
+        self.history.append(f"  run: {'; '.join([str(result['verdict']), *steps, *refusals])}")
+        return result
+
+    def inject_random_faults(self) -> None:
+        """Inject faults, with runs between some of them."""
+        for _number in range(self.rng.randint(1, _MOST_FAULTS)):
+            self.history += filter(None, [self.rng.choice(self.faults())()])
+            for _run in range(self.rng.choice((0, 0, 1, 2))):
+                result = self.run()
+                if self.rng.random() < 0.7:
+                    self.history += self.start_added(result)
+
+    def liveness_problem(self) -> str:
+        """Run until the verdict is ``whole``. Return why it is never reached or is untrue, or else ``""``."""
+        before = None
+        for _run in range(_MOST_RUNS):
+            result = self.run()
+            if result["verdict"] == "whole":
+                return "" if self.is_whole() else self._report("the verdict whole is untrue", result)
+            self.history += self.start_added(result)
+            if not result["changed"] and result["refused"] == before:
+                self.history += (f"remedy: {one}" for message in result["warnings"] for one in self._remedies(message))
+            before = result["refused"]
+        return self._report(f"not whole after {_MOST_RUNS} runs", result)
+
+    def _remedies(self, message: str) -> Iterator[str]:
+        for option, value in _POLICY_REMEDIES.items():
+            if f"policy.{option}" in message and self.policy.get(option) != value:
+                self.policy[option] = value
+                yield f"set policy.{option} to {value}"
+        yield from self.apply_remedies(message)
+
+    def _report(self, problem: str, result: Result) -> str:
+        history = [line for line, before in zip(self.history, ["", *self.history]) if line != before]
+        return "\n".join([problem, *history, *result["warnings"]])

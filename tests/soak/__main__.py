@@ -1,0 +1,115 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Inject seeded random faults into real clusters. ``soak.py`` lists what is checked, and ``steps.py`` the faults.
+
+Each seed runs in network, mount and PID namespaces of its own. When its first process ends, for whatever reason, the
+kernel ends its servers and removes their networks and disks. Only the logs in .build/soak stay.
+"""
+
+from __future__ import annotations
+
+import argparse
+import logging
+import os
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from tests.harness.paths import ROOT
+from tests.soak.soak import Soak, Violation
+from tests.soak.steps import format_steps, generate_steps, parse_steps
+from tests.soak.systems.etcd import Etcd
+from tests.soak.systems.rabbitmq import RabbitMQ
+
+SYSTEMS = {"etcd": Etcd, "rabbitmq": RabbitMQ}
+_NAMESPACES = ["--net", "--mount", "--uts", "--pid", "--mount-proc", "--fork", "--kill-child"]
+_MOST_STEPS = 500
+"""A seed has addresses for 254 servers, and about one step in six needs a new one."""
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="scripts/soak", description=__doc__)
+    parser.add_argument("systems", nargs="+", choices=SYSTEMS)
+    parser.add_argument("--seeds", nargs="+", type=int, default=[1])
+    parser.add_argument("--steps", type=int, default=25, help="for each seed (default: %(default)s)")
+    parser.add_argument("--replay", type=parse_steps, help="perform these steps in place of random ones")
+    parser.add_argument("--jobs", type=int, default=2, help="seeds that run side by side (default: %(default)s)")
+    parser.add_argument("--timeout", type=int, default=1800, help="seconds after which a seed fails (%(default)s)")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    arguments = parser.parse_args()
+    if not 1 <= arguments.steps <= _MOST_STEPS:
+        parser.error(f"--steps must be between 1 and {_MOST_STEPS}")
+    if arguments.inside:
+        return _run_seed(arguments)
+
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # the seeds end with this process
+    seeds = [(system, seed) for seed in arguments.seeds for system in arguments.systems]
+    with ThreadPoolExecutor(arguments.jobs) as threads:
+        codes = list(threads.map(lambda one: _run_in_namespaces(*one, arguments), seeds))
+    failed = [f"{system} {seed}" for (system, seed), code in zip(seeds, codes) if code]
+    print(f"failed seeds: {', '.join(failed)}" if failed else f"all {len(seeds)} seeds passed")
+    return bool(failed)
+
+
+def _run_in_namespaces(system: str, seed: int, arguments: argparse.Namespace) -> int:
+    unshare = ["setpriv", "--pdeathsig", "KILL", "unshare", *(["--map-root-user"] if os.getuid() else []), *_NAMESPACES]
+    options = [f"--seeds={seed}", f"--steps={arguments.steps}", f"--timeout={arguments.timeout}"]
+    options += [f"--replay={format_steps(arguments.replay)}"] if arguments.replay else []
+    command = [*unshare, sys.executable, "-m", "tests.soak", system, "--inside", *options]
+    environment = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
+    return subprocess.run(command, env=environment, check=False, start_new_session=True).returncode
+
+
+def _run_seed(arguments: argparse.Namespace) -> int:
+    """Run one seed as the first process of its namespaces."""
+    if os.getpid() != 1:
+        sys.exit("--inside changes the network and the mounts, so it needs the namespaces that scripts/soak creates")
+    (name,), (seed,) = arguments.systems, arguments.seeds
+    system = SYSTEMS[name]()
+    steps = arguments.replay or generate_steps(seed, arguments.steps, system.most_servers)
+    logs = ROOT / ".build" / "soak" / f"{name}-{seed}"
+    shutil.rmtree(logs, ignore_errors=True)
+    logs.mkdir(parents=True)
+    logging.basicConfig(filename=logs / "client.log")
+    subprocess.run(["mount", "-t", "tmpfs", "soak", "/run"], check=True)
+    os.environ["TMPDIR"] = "/run"
+    socket.sethostname("localhost")
+
+    def log(text: str) -> None:
+        with (logs / "steps.log").open("a") as file:
+            print(time.strftime("%H:%M:%S"), text, file=file)
+
+    def time_out(*_signal: object) -> None:
+        raise SystemExit(f"the seed took more than {arguments.timeout} s")
+
+    signal.signal(signal.SIGALRM, time_out)
+    signal.alarm(arguments.timeout)
+    start, begun, code = time.monotonic(), 0, 0
+    try:
+        soak = Soak(system, Path("/run"), logs, log)
+        soak.start()
+        for begun, step in enumerate(steps, start=1):
+            log(f"step {begun}: {step}")
+            soak.perform(step)
+        counts = ", ".join(f"{count} {what}" for what, count in sorted(soak.counts.items()))
+        print(f"{name} seed {seed} passed in {time.monotonic() - start:.0f} s: {counts}", flush=True)
+    except (Exception, SystemExit) as error:
+        code = 1
+        problem = str(error) if isinstance(error, (Violation, SystemExit)) else traceback.format_exc()
+        history = (logs / "steps.log").read_text().splitlines()[-30:] if (logs / "steps.log").exists() else []
+        replay = f"scripts/soak {name} --replay {shlex.quote(format_steps(steps[: max(begun, 1)]))}"
+        headline = f"{name} seed {seed} FAILED in step {begun}: {problem}"
+        print(*history, headline, f"Logs: {logs}", f"Replay: {replay}", sep="\n", flush=True)
+    os._exit(code)  # without waiting for the threads of the client and the source
+
+
+if __name__ == "__main__":
+    sys.exit(main())

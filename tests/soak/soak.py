@@ -1,0 +1,277 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One soak: it injects the fault of each step, runs the controller, and checks five properties.
+
+1. No listed member that has its data is removed.
+2. No acknowledged write is lost.
+3. No run takes away a quorum that the faults have left.
+4. The verdict ``whole`` agrees with the system's own tools.
+5. Once the faults end, runs reach ``whole``, with no other help than the remedies that they state.
+
+The first and the third follow from the injected faults and the stored member lists, so a slow machine cannot fail them.
+The others wait for their condition.
+"""
+
+from __future__ import annotations
+
+import itertools
+import time
+from collections import Counter
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeVar
+
+from tests.soak.client import Client
+from tests.soak.controller import Run
+from tests.soak.network import CONTROLLER, Network
+from tests.soak.server import Server
+from tests.soak.source import Source
+from tests.soak.steps import FIRST_SERVERS, RECOVER, Step
+from tests.soak.systems.base import MEMBERS, Options, Result, System, VotingGroups, messages_of
+
+T = TypeVar("T")
+_POLICY = {"absent_for": 0, "confirmation_interval": 0.1, "max_prune": "100%", "prune_live": True, "drain": True}
+"""It removes whatever may be removed, so that no limit hides a wrong decision."""
+_RUN_UNDER_FAULTS = 40.0
+"""Seconds after which a run that waits for a broken member is killed, as a scheduler would do."""
+_RECOVERY = 240.0
+"""Seconds for the cluster to become whole after the faults have ended."""
+_CONDITION = 60.0
+"""Seconds for any other condition."""
+
+
+class Violation(AssertionError):
+    """One of the five properties does not hold."""
+
+
+class Soak:
+    """``counts``: what has happened so far, for the summary.
+
+    :param disks: the directory for the servers' disks and the controller's state.
+    """
+
+    def __init__(self, system: System, disks: Path, logs: Path, log: Callable[[str], None]) -> None:
+        self.counts: Counter[str] = Counter()
+        self._system, self._disks, self._logs, self._log = system, disks, logs, log
+        self._network = Network()
+        self._servers: dict[str, Server] = {}
+        self._listed: list[Server] = []
+        self._established: list[Server] = []  # the members when the cluster was last whole
+        self._source = Source(lambda: [server.address for server in self._listed])
+        self._client = Client(system)
+        self._options = self._default_options()
+
+    def start(self) -> None:
+        self._listed = [self._new_server(name) for name in FIRST_SERVERS]
+        self._system.start_first(self._listed)
+        self._converge(Step(RECOVER))
+        self._system.create_data(self._listed[0])
+        self._client.write_to(self._listed)
+        self._check_writes()
+        self.counts.clear()
+
+    def perform(self, step: Step) -> None:
+        """Perform one step.
+
+        :raises Violation: a property does not hold.
+        """
+        if step.fault == RECOVER:
+            self._end_faults()
+            self._converge(step)
+            self._client.write_to(self._listed)
+            self._check_writes()
+        else:
+            self._inject(step)
+            if _is_whole(self._run(step, _RUN_UNDER_FAULTS)):
+                self._confirm_whole()
+        self.counts["steps"] += 1
+
+    def _inject(self, step: Step) -> None:
+        names = step.arguments
+        if step.fault == "source":
+            self._source.fault = names[0]
+        elif step.fault == "wait":
+            time.sleep(self._system.detection_time)
+        elif step.fault == "kill":
+            self._servers[names[0]].kill()
+        elif step.fault == "freeze":
+            self._servers[names[0]].freeze()
+        elif step.fault == "wipe":
+            self._servers[names[0]].wipe()
+            self._system.boot(self._servers[names[0]])
+        elif step.fault in ("isolate", "isolate-all"):
+            for pair in itertools.combinations(self._servers, 2):
+                if set(names) <= set(pair):
+                    self._network.cut(*pair)
+        elif step.fault == "cut":
+            self._network.cut(*names)
+        elif step.fault == "cut-one-way":
+            self._network.cut_one_way(*names)
+        elif step.fault == "cut-controller":
+            self._network.cut(CONTROLLER, names[0])
+        elif step.fault == "list":
+            self._list(names[0])
+        elif step.fault == "unlist":
+            self._listed.remove(self._servers[names[0]])
+        else:
+            self._replace(self._servers[names[0]], names[1], with_host=step.fault == "replace-host")
+
+    def _new_server(self, name: str) -> Server:
+        self._network.add_host(name)
+        self._servers[name] = Server(name, self._disks, self._logs)
+        return self._servers[name]
+
+    def _list(self, name: str) -> None:
+        self._listed.append(self._new_server(name))
+        self._system.boot(self._listed[-1])
+
+    def _replace(self, old: Server, new: str, with_host: bool) -> None:
+        if with_host:
+            self._network.unplug(old.name)
+        old.wipe()
+        self._listed.remove(old)
+        self._list(new)
+
+    def _end_faults(self) -> None:
+        self._source.fault = None
+        self._network.heal()
+        for server in self._servers.values():
+            server.thaw()
+
+    def _converge(self, step: Step) -> None:
+        """Run the controller until the cluster is whole. Apply the stated remedies when runs make no progress."""
+        deadline = time.monotonic() + _RECOVERY
+        before: Result | None = None
+        while True:
+            for server in self._listed:
+                if not server.is_started:
+                    self._system.boot(server)
+            result = self._run(step, _RECOVERY)
+            step = Step(RECOVER)
+            if _is_whole(result) and self._confirm_whole():
+                break
+            if time.monotonic() > deadline:
+                last = f"{result['verdict']}\n{messages_of(result)}" if result else "it did not end"
+                raise Violation(f"not whole {_RECOVERY:g} s after the faults ended. The last run: {last}")
+            if result and before and not result["changed"] and result["refused"] == before["refused"]:
+                for remedy in self._system.apply_remedies(result, self._listed, self._options):
+                    self._log(f"  remedy: {remedy}")
+                    self.counts["remedies"] += 1
+            before = result
+            time.sleep(1)
+
+        self._options = self._default_options()
+        self._established = list(self._listed)
+        for server in list(self._servers.values()):
+            server.lost_data = False
+            if server not in self._listed:
+                self._servers.pop(server.name).wipe()
+
+    def _run(self, step: Step, timeout: float) -> Result | None:
+        """Run the controller as the step says, and check what it did. Return the result unless it was killed."""
+        quorums = self._quorums(self._voting_groups())
+        topology = {"topology": "soak", "strategy": "dns", "driver": self._system.driver, **self._options}
+        arguments = topology, self._disks / "state", self._logs / "controller.log", step.killed
+        runs = [Run(*arguments) for _number in range(2 if step.twice else 1)]
+        results = [run.result(timeout) for run in runs]
+        for result in results:
+            self._record(result)
+        self._check_members(results)
+        self._check_quorums(quorums)
+        for result in filter(None, results):
+            self._system.after_run(result, self._listed)
+        return results[-1]
+
+    def _record(self, result: Result | None) -> None:
+        self.counts["runs"] += 1
+        if not result:
+            self.counts["killed runs"] += 1
+            self._log("  run: killed")
+            return
+        self.counts["changes"] += len(result["pruned"]) + len(result["connected"])
+        steps = [f"{step['operation']} {step['node']} {step['state']}" for step in result["steps"]]
+        refusals = [f"{refusal['node']} refused: {refusal['reason']}" for refusal in result["refused"]]
+        self._log(f"  run: {'; '.join([str(result['verdict']), *steps, *refusals])}")
+        with (self._logs / "controller.log").open("a") as log:
+            print(messages_of(result), file=log)
+
+    def _check_members(self, results: list[Result | None]) -> None:
+        kept = {server.address for server in self._established if server in self._listed and not server.lost_data}
+        pruned = {one["node"].rpartition("@")[2] for result in results if result for one in result["pruned"]}
+        if kept & pruned:
+            raise Violation(f"the run pruned {sorted(kept & pruned)}, which is listed and has its data")
+        for server, groups in self._voting_groups().items():
+            if server.address in kept and kept - groups[MEMBERS]:
+                missing = sorted(kept - groups[MEMBERS])
+                raise Violation(f"{server.name} no longer lists {missing}, which is listed and has its data")
+
+    def _check_quorums(self, before: set[str]) -> None:
+        lost = _wait_until_none(lambda: before - self._quorums(self._voting_groups()))
+        if lost:
+            groups = {server.name: groups for server, groups in self._voting_groups().items()}
+            raise Violation(f"the run took away the quorum of {sorted(lost)}: {groups}")
+
+    def _voting_groups(self) -> dict[Server, VotingGroups]:
+        found = {server: self._system.voting_groups(server) for server in self._servers.values() if server.is_up}
+        return {server: groups for server, groups in found.items() if groups}
+
+    def _quorums(self, groups_by_server: dict[Server, VotingGroups]) -> set[str]:
+        """Return the groups in which some voter is connected to a majority."""
+        found = set()
+        for server, groups in groups_by_server.items():
+            peers = {one.address for one in groups_by_server if self._network.are_connected(one.name, server.name)}
+            found |= {name for name, voters in groups.items() if 2 * len(voters & peers) > len(voters)}
+        return found
+
+    def _confirm_whole(self) -> bool:
+        """Check the verdict ``whole``. Return False if the cluster broke after the run, and a new run notices that."""
+        for server in self._listed:
+            peers = [one for one in self._listed if self._network.are_connected(one.name, server.name)]
+            if not server.is_up or peers == [server]:
+                raise Violation(f"the verdict is whole, but {server.name} is {'isolated' if server.is_up else 'down'}")
+        deadline = time.monotonic() + _CONDITION
+        while problem := self._system.health_problem(self._listed):
+            self._log(f"  {problem}")
+            if not _is_whole(self._run(Step("wait"), _RUN_UNDER_FAULTS)):
+                return False
+            if time.monotonic() > deadline:
+                raise Violation(f"the verdict stays whole, but {problem}")
+            time.sleep(1)
+        self.counts["whole verdicts confirmed"] += 1
+        return True
+
+    def _check_writes(self) -> None:
+        """Wait for one more acknowledged write, and then look for all of them."""
+        count = len(self._client.acknowledged)
+        if _wait_until_none(lambda: len(self._client.acknowledged) == count):
+            raise Violation(f"the verdict is whole, but no write was acknowledged for {_CONDITION:g} s")
+        acknowledged = set(self._client.acknowledged)
+
+        def problem() -> str:
+            try:
+                lost = acknowledged - self._system.stored_values(self._listed[0])
+            except Exception as error:
+                return f"the acknowledged writes cannot be read: {error!r}"
+            return f"{len(lost)} acknowledged writes are lost, such as {min(lost)}" if lost else ""
+
+        if found := _wait_until_none(problem):
+            raise Violation(found)
+        self.counts["acknowledged writes"] = len(acknowledged)
+
+    def _default_options(self) -> Options:
+        own = self._system.options()
+        shared = {"config": self._source.config, "driver_config": {}, "policy": _POLICY}
+        return {key: {**values, **own.get(key, {})} for key, values in shared.items()}
+
+
+def _is_whole(result: Result | None) -> bool:
+    return result is not None and result["verdict"] == "whole"
+
+
+def _wait_until_none(problem: Callable[[], T]) -> T:
+    """Poll until there is no problem, or the time is over. Return the last result."""
+    deadline = time.monotonic() + _CONDITION
+    while (found := problem()) and time.monotonic() < deadline:
+        time.sleep(0.2)
+    return found

@@ -1,0 +1,136 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of a soak: their text form, and the sequence that a seed generates.
+
+A step is a fault and a run of the controller. Faults accumulate until the next ``recover``::
+
+    freeze s2; replace s1 s4 killed=prune:0.02; source servfail twice; recover
+
+The sequence depends on the seed alone, not on what the servers do, so the printed steps replay a failure.
+"""
+
+from __future__ import annotations
+
+import itertools
+import random
+from collections.abc import Iterator
+from typing import NamedTuple
+
+FIRST_SERVERS = ("s1", "s2", "s3")
+SOURCE_FAULTS = ("servfail", "nxdomain", "timeout", "empty", "incomplete")
+RECOVER = "recover"
+SERVER_COUNTS = {
+    "kill": 1,  # SIGKILL; the disk stays
+    "freeze": 1,  # SIGSTOP
+    "wipe": 1,  # the server comes back with an empty disk
+    "isolate": 1,  # from all other servers; the controller still reaches it
+    "isolate-all": 0,  # each server from all others
+    "cut": 2,  # two servers from each other
+    "cut-one-way": 2,  # the first cannot connect to the second
+    "cut-controller": 1,  # the controller from one server
+    "replace": 2,  # the process of the first is gone for good, and the source lists the second in its place
+    "replace-host": 2,  # as replace, but the host of the first is gone too
+    "list": 1,  # the source lists a new server
+    "unlist": 1,  # the source drops a running member
+    "source": 0,  # takes one of SOURCE_FAULTS
+    "wait": 0,  # until the servers have noticed the faults
+    RECOVER: 0,  # all faults end, and the cluster has to become whole
+}
+"""Each fault, and how many servers it names."""
+_DESTRUCTIVE = ("wipe", "replace", "replace-host")
+_ENDS_PROCESS = ("kill", "unlist", *_DESTRUCTIVE)
+_MOST_FAULTS = 4
+
+
+class Step(NamedTuple):
+    """``killed``: the phase in which the controller is killed, and after how many seconds of it. ``twice``: two
+    controllers run at the same time."""
+
+    fault: str
+    arguments: tuple[str, ...] = ()
+    killed: tuple[str, float] | None = None
+    twice: bool = False
+
+    def __str__(self) -> str:
+        killed = [f"killed={self.killed[0]}:{self.killed[1]:g}"] if self.killed else []
+        return " ".join([self.fault, *self.arguments, *killed, *(["twice"] if self.twice else [])])
+
+
+def format_steps(steps: list[Step]) -> str:
+    return "; ".join(map(str, steps))
+
+
+def parse_steps(text: str) -> list[Step]:
+    """Parse the output of :func:`format_steps`.
+
+    :raises ValueError: a step is malformed.
+    """
+    return [_parse_step(part) for part in text.split(";") if part.strip()]
+
+
+def _parse_step(text: str) -> Step:
+    fault, *words = text.split()
+    kills = [word.removeprefix("killed=").partition(":") for word in words if word.startswith("killed=")]
+    arguments = tuple(word for word in words if word != "twice" and not word.startswith("killed="))
+    if fault == "source":
+        is_valid = len(arguments) == 1 and arguments[0] in SOURCE_FAULTS
+    else:
+        are_servers = all(name[0] == "s" and name[1:].isdigit() for name in arguments)
+        is_valid = are_servers and len(arguments) == SERVER_COUNTS.get(fault)
+    if not is_valid:
+        raise ValueError(f"{text.strip()!r} is not a step; see tests/soak/steps.py")
+    return Step(fault, arguments, (kills[0][0], float(kills[0][2])) if kills else None, "twice" in words)
+
+
+def generate_steps(seed: int, count: int, most_servers: int) -> list[Step]:
+    """Return ``count`` random steps, of which the last is a ``recover``."""
+    return [*itertools.islice(_endless_steps(random.Random(seed), most_servers), count - 1), Step(RECOVER)]
+
+
+def _endless_steps(rng: random.Random, most_servers: int) -> Iterator[Step]:
+    """Yield faults and recoveries.
+
+    The faults may take the quorum away for a time, but never for good: between two recoveries at most one server loses
+    its data, and the process of at least one member keeps running.
+    """
+    listed = list(FIRST_SERVERS)
+    new_names = (f"s{number}" for number in itertools.count(len(listed) + 1))
+    while True:
+        untouched, faults = list(listed), []
+        for _number in range(rng.randint(1, _MOST_FAULTS)):
+            excluded = {RECOVER}
+            if not set(faults).isdisjoint(_DESTRUCTIVE):
+                excluded.update(_DESTRUCTIVE)
+            if len(untouched) == 1:
+                excluded.update(_ENDS_PROCESS)
+            if len(listed) >= most_servers:
+                excluded.add("list")
+            if len(listed) <= len(FIRST_SERVERS):
+                excluded.add("unlist")
+            if not faults:
+                excluded.add("wait")
+            fault = rng.choice([one for one in SERVER_COUNTS if one not in excluded])
+            faults.append(fault)
+
+            if fault == "source":
+                arguments = [rng.choice(SOURCE_FAULTS)]
+            elif fault in _ENDS_PROCESS:
+                arguments = [untouched.pop(rng.randrange(len(untouched)))]
+            else:
+                arguments = [] if fault == "list" else rng.sample(listed, SERVER_COUNTS[fault])
+            if fault in ("unlist", "replace", "replace-host"):
+                listed.remove(arguments[0])
+            if fault in ("list", "replace", "replace-host"):
+                listed.append(next(new_names))
+                arguments.append(listed[-1])
+            yield _with_controller(rng, fault, arguments)
+        yield _with_controller(rng, RECOVER, [])
+
+
+def _with_controller(rng: random.Random, fault: str, arguments: list[str]) -> Step:
+    """Choose how the controller runs. It is killed or doubled only in steps that are likely to give it work."""
+    has_work = fault in (RECOVER, "list", "unlist", *_DESTRUCTIVE)
+    mode = rng.choice(("plain", "killed", "twice")) if has_work else "plain"
+    killed = rng.choice(("prune", "connect")), rng.choice((0, 0.01, 0.05, 0.3, 2))
+    return Step(fault, tuple(arguments), killed if mode == "killed" else None, mode == "twice")
