@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all long khepri ansible kubernetes extended faults systemd releases bench fuzz molecule integration gates \
+.PHONY: help demo test test-all long khepri ansible kubernetes extended faults soak systemd releases bench fuzz molecule integration gates \
 	build docs lint unit system setup constraints clean
 
 # The tests of a file share its servers. They wait more than they work, so there are three workers for each core.
@@ -68,6 +68,10 @@ extended: ## Slow tests in which no member is at stake: whole lives of schedules
 faults: ## Break sources, members and controllers, and count the healthy links that are lost: none
 	@scripts/setup test
 	@CORES=$${CORES:-newest} scripts/test $(SIDE_BY_SIDE) tests/faults
+
+soak: ## Random faults on real etcd and RabbitMQ clusters; SYSTEMS, SEEDS (1 to 8) and STEPS (25 for each seed) choose them
+	@scripts/setup test
+	@scripts/soak $${SYSTEMS:-etcd rabbitmq} --seeds $${SEEDS:-$$(seq 8)} --steps $${STEPS:-25} --jobs $$(nproc)
 
 systemd: ## The role schedule on a Debian that is booted in a container, as root
 	@scripts/setup test
