@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Addresses and TCP connections, each step with a deadline.
+"""Resolves host names and opens TCP connections, each step with a deadline.
 
-A deadline is a time of the running loop.
+Deadlines are times on the clock of the running event loop.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ from .threads import to_thread
 
 
 class DeadlinePassed(Exception):
-    """The deadline came first."""
+    """The deadline passed before the operation finished."""
 
 
 @dataclass(frozen=True)
 class Address:
-    """One IP address. ``flow_and_scope``: the last two parts of a socket address of IPv6."""
+    """An IP address. ``flow_and_scope`` holds the flow info and scope ID of an IPv6 socket address."""
 
     family: int
     ip: str
@@ -35,10 +35,10 @@ class Address:
 
 
 async def before(deadline: float, work: Awaitable[Any]) -> Any:
-    """Return the result of the work, or cancel it and raise DeadlinePassed.
+    """Await ``work`` and return its result; at the deadline, cancel it and raise DeadlinePassed.
 
-    Unlike ``asyncio.wait_for``, this never loses a cancellation, and does not mistake a TimeoutError of the work for
-    its own.
+    Unlike ``asyncio.wait_for``, this never loses a cancellation, and does not mistake a TimeoutError raised by ``work``
+    for its own timeout.
     """
     future = asyncio.ensure_future(work)
     try:
@@ -52,31 +52,34 @@ async def before(deadline: float, work: Awaitable[Any]) -> Any:
 
 
 async def addresses_of(host: str, deadline: float, error: Callable[[str], UnreachableError]) -> list[Address]:
-    """Every address of a host name, in the resolver's order, or the address that ``host`` itself is.
+    """Resolve a host name to its addresses, in the resolver's order. An IP address resolves to itself.
 
-    :raises UnreachableError: it has none, or the resolver does not answer in time: what ``error`` makes of the problem.
+    :param error: builds the exception from a description of the problem.
+    :raises UnreachableError: the name has no address, or the resolver timed out.
     """
     address = literal(host)
     if address:
         return [address]
     try:
-        return list(await before(deadline, to_thread(lambda: _look_up(host))))
+        return list(await before(deadline, to_thread(lambda: _resolve(host))))
     except DeadlinePassed:
-        raise error(f"host {host!r}: the resolver did not answer in time") from None
+        raise error(f"host {host!r}: DNS resolution timed out") from None
     except OSError as failure:
         raise error(f"host {host!r} has no address: {failure.strerror or failure}") from None
 
 
 def shared_out(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[Address, float]]:
-    """Each address with its own deadline: an equal share of what is left, so that one that swallows everything leaves
-    time for the next."""
+    """Yield each address with a deadline that gives it an equal share of the remaining time.
+
+    An address that drops all packets then leaves time to try the next address.
+    """
     now = asyncio.get_running_loop().time
     for index, address in enumerate(addresses):
         yield address, now() + (deadline - now()) / (len(addresses) - index)
 
 
 def literal(host: str) -> Optional[Address]:
-    """The address that ``host`` itself is, None where it is a name."""
+    """Parse ``host`` as an IP address; return None if it is a host name."""
     try:
         socket.inet_pton(socket.AF_INET, host)
         return Address(socket.AF_INET, host)
@@ -92,10 +95,10 @@ def literal(host: str) -> Optional[Address]:
 
 def _addresses(host: str, flags: int = 0) -> list[Address]:
     found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM, flags=flags)
-    return [Address(family, str(place[0]), place[2:]) for family, _type, _protocol, _name, place in found]
+    return [Address(family, str(sockaddr[0]), sockaddr[2:]) for family, _type, _protocol, _name, sockaddr in found]
 
 
-def _look_up(host: str) -> list[Address]:
+def _resolve(host: str) -> list[Address]:
     try:
         return _addresses(host)
     except ValueError:
@@ -107,20 +110,20 @@ Dial = Callable[[Address, int, float], Awaitable[socket.socket]]
 
 
 async def dial(address: Address, port: int, deadline: float) -> socket.socket:
-    """A connected, non-blocking TCP socket.
+    """Open a TCP connection and return its non-blocking socket.
 
-    :raises OSError: nothing takes the connection.
-    :raises DeadlinePassed: nothing answered in time.
+    :raises OSError: the connection failed.
+    :raises DeadlinePassed: the connection attempt timed out.
     """
     sock = socket.socket(address.family, socket.SOCK_STREAM)
     try:
         sock.setblocking(False)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        place = (address.ip, port, *address.flow_and_scope)
-        await before(deadline, asyncio.get_running_loop().sock_connect(sock, place))
+        sockaddr = (address.ip, port, *address.flow_and_scope)
+        await before(deadline, asyncio.get_running_loop().sock_connect(sock, sockaddr))
     except BaseException as error:
         sock.close()
-        if isinstance(error, OSError) and error.errno:  # asyncio's text has the address in place of the cause
+        if isinstance(error, OSError) and error.errno:  # asyncio's message names the address, not the cause
             raise OSError(error.errno, os.strerror(error.errno)) from None
         raise
     return sock

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps secrets out of what a module returns, writes and says.
+"""Masks secrets in a module's results, files and messages.
 
-Ansible's own function for it is deprecated: from ansible-core 2.22 on, Ansible masks what it shows, and no longer what
-a result keeps.
+Ansible's own function for this is deprecated: from ansible-core 2.22 on, Ansible masks secrets in its output but not in
+the stored result.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ MASK = "********"
 
 
 def mask(value: Any, secrets: Collection[str]) -> Any:
-    """A copy of plain data whose texts are without these secrets. Keys, numbers, booleans and None stay as they are."""
+    """Return a copy of ``value`` with the secrets masked in every string. Dictionary keys are not masked."""
     texts = {text for secret in secrets if secret for text in spellings_of(secret)}
-    # A secret may be a part of another one.
+    # Longest first, because one secret may contain another.
     return _masked(value, sorted(texts, key=len, reverse=True))
 
 
@@ -36,13 +36,14 @@ def _masked(value: Any, secrets: Collection[str]) -> Any:
 
 
 def spellings_of(secret: str) -> list[str]:
-    """Return the secret without surrounding whitespace, and then as it is written if that differs.
+    """Return the secret stripped of surrounding whitespace, followed by the unstripped secret if that differs.
 
-    An editor or ``ansible-vault`` adds a line end. But a cluster may have got its secret with the same line end.
+    Editors and ``ansible-vault`` add a trailing newline, but the cluster may have been given the secret with that same
+    newline.
     """
     return list(dict.fromkeys((secret.strip() or secret, secret)))
 
 
 def may_be_misread(secret: str) -> bool:
-    """Whether the secret looks like a number or a boolean, which YAML has rewritten unless it was in quotes."""
+    """Return True if the secret looks like a number or a boolean, which YAML may have altered if it was unquoted."""
     return re.fullmatch(r"-?(?:[0-9]+(?:\.[0-9]+)?(?:e[+-][0-9]+)?|inf|nan)|True|False", secret) is not None

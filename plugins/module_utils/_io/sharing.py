@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the runs of many topologies in one process have in common, for as long as they last."""
+"""A registry of objects, such as connections and caches, that all topologies in one process share."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, Iterator, Optional, Protocol, TypeVar
 
 
 class Shareable(Protocol):
-    """It is made without arguments, holds nothing at first, and may be used from any thread."""
+    """An object that threads can share: it is thread-safe, starts empty, and is created without arguments."""
 
     def close(self) -> None: ...
 
@@ -18,27 +18,27 @@ class Shareable(Protocol):
 T = TypeVar("T", bound=Shareable)
 
 
-class _Process:
+class _Registry:
     shared: Optional[dict[type, Any]] = None
 
 
-_process = _Process()
+_registry = _Registry()
 
 
 @contextmanager
 def sharing() -> Iterator[None]:
-    """Within it, :func:`shared` gives all threads the same objects. They are closed at the end."""
-    made = _process.shared = {}
+    """Make :func:`shared` return the same objects to all threads in this context, and close them on exit."""
+    instances = _registry.shared = {}
     try:
         yield
     finally:
-        _process.shared = None
-        for one in list(made.values()):
-            one.close()
+        _registry.shared = None
+        for instance in list(instances.values()):
+            instance.close()
 
 
 def shared(kind: type[T]) -> Optional[T]:
-    """The one of this kind; None outside of :func:`sharing`."""
-    made = _process.shared
-    # Atomic, as other threads may be here too
-    return None if made is None else made.setdefault(kind, kind())
+    """Return the shared instance of a class, or None outside :func:`sharing`."""
+    instances = _registry.shared
+    # setdefault is atomic, so concurrent threads get the same instance.
+    return None if instances is None else instances.setdefault(kind, kind())

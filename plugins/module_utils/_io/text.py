@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decodes text from outside, and makes it safe for a message."""
+"""Decodes untrusted text and makes it safe to show in a message."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from typing import Iterable
 
 from .secrets import MASK
 
-LENGTH = 400
-_HEEDED = 4 * LENGTH
-_KNOWN = 6
-"""The least length of a known secret that is masked; masking shorter ones would make the text unreadable."""
-# Texts that look like a credential: an authorization header, the userinfo of a URL, a JSON Web Token, a value whose
-# name suggests a secret, and any long run of letters and digits, such as the key of a cloud, even percent-encoded.
-_FORMS = (
+MAX_LINE_LENGTH = 400
+_MAX_SCANNED_LENGTH = 4 * MAX_LINE_LENGTH
+_MIN_SECRET_LENGTH = 6
+"""Secrets shorter than this are not masked, because masking them would make the text unreadable."""
+# Patterns that look like a credential: an authorization header, the userinfo of a URL, a JSON Web Token, a value whose
+# name suggests a secret, and any long run of letters and digits (such as a cloud key, even if percent-encoded).
+_CREDENTIAL_PATTERNS = (
     re.compile(r"\b(bearer |basic )\s*[^\s,;'\"]{6,}", re.IGNORECASE),
     re.compile(r"(://)[^\s/@]+(?=@)"),
     re.compile(r"()\beyJ[\w-]{8,}(?:\.[\w-]*){0,4}"),
@@ -31,27 +31,27 @@ _FORMS = (
 
 
 def printable(text: str, instead: str = "?") -> str:
-    """The text without control characters and line ends."""
+    """Replace control characters and line breaks in the text."""
     return "".join(character if character.isprintable() else instead for character in text)
 
 
 def one_line(text: str) -> str:
-    """The text shortened, printable and on one line."""
-    return " ".join(printable(text[:_HEEDED], " ").split())[:LENGTH]
+    """Return the text as one printable line of limited length."""
+    return " ".join(printable(text[:_MAX_SCANNED_LENGTH], " ").split())[:MAX_LINE_LENGTH]
 
 
 def masked(text: str, secrets: Iterable[str]) -> str:
-    """The text without these secrets, and without anything that looks like one."""
+    """Mask the given secrets in the text, and anything else that looks like a credential."""
     for secret in sorted(set(secrets), key=len, reverse=True):
-        if len(secret) >= _KNOWN:
+        if len(secret) >= _MIN_SECRET_LENGTH:
             text = text.replace(secret, MASK)
-    for form in _FORMS:
-        text = form.sub(rf"\1{MASK}", text)
+    for pattern in _CREDENTIAL_PATTERNS:
+        text = pattern.sub(rf"\1{MASK}", text)
     return text
 
 
 def decode_file(content: bytes) -> str:
-    """Decode a text file however an editor saved it: drop the byte order mark, and turn each line end into LF.
+    """Decode a text file, dropping any byte order mark and converting all line endings to LF.
 
     Without a UTF-16 mark each byte is one character, so decoding never fails.
     """

@@ -14,8 +14,11 @@ T = TypeVar("T")
 
 
 def in_a_thread(function: Callable[[], T]) -> Future[T]:
-    """Start the work. Unlike an executor's threads, this one delays neither the end of an event loop nor that of the
-    process: an interrupted run must not wait for a source that never answers."""
+    """Run ``function`` in a daemon thread and return its future.
+
+    Unlike an executor's thread, a daemon thread delays neither the end of an event loop nor process exit, so an
+    interrupted run does not wait for an unresponsive source.
+    """
     future: Future[T] = Future()
     future.set_running_or_notify_cancel()
     threading.Thread(target=_run, args=(future, function), daemon=True).start()
@@ -23,11 +26,12 @@ def in_a_thread(function: Callable[[], T]) -> Future[T]:
 
 
 def within(seconds: float, function: Callable[[], T], abort: Callable[[], None]) -> T:
-    """Do the work in a thread, and wait for it: a socket's time-out does not limit a name look-up, a handshake, or a
-    server that drips bytes.
+    """Run ``function`` in a thread and wait at most ``seconds`` for its result.
 
-    :param abort: ends the work that is not done in time, so that a loop does not accumulate such threads.
-    :raises TimeoutError: it is not done in time.
+    A socket timeout is not enough: it does not limit a DNS lookup, a handshake, or a server that trickles bytes.
+
+    :param abort: called on timeout to stop the function, so that stuck threads do not accumulate.
+    :raises TimeoutError: the function did not finish in time.
     """
     future = in_a_thread(function)
     try:
@@ -48,9 +52,9 @@ def _run(future: Future[Any], function: Callable[[], Any]) -> None:
 
 
 def to_thread(function: Callable[[], T]) -> asyncio.Future[T]:
-    """Start the work in a thread of its own.
+    """Run ``function`` in a daemon thread and return an awaitable future.
 
-    The loop's own threads are few, and the loop waits for them at its end, so that work which never ends would delay
-    other work and then the exit. A caller that stops waiting cancels the future, and may then close the loop.
+    The event loop's own executor has few threads and is joined at shutdown, so a stuck call would delay other work and
+    then the exit. A caller that stops waiting cancels the future, and may then close the loop.
     """
     return asyncio.wrap_future(in_a_thread(function))

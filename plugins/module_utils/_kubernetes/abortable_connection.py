@@ -1,8 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A TCP connection that another thread can abort. A thread that blocks in a read notices neither an interrupt nor the
-end of its time, so another one has to end the connection under it."""
+"""A TCP connection that another thread can abort.
+
+A thread that is blocked in a read notices neither an interrupt nor a deadline, so another thread has to shut down its
+socket.
+"""
 
 from __future__ import annotations
 
@@ -13,15 +16,17 @@ import time
 from typing import Any, Callable, Optional
 
 KEEPALIVE = {"TCP_KEEPIDLE": 30, "TCP_KEEPINTVL": 10, "TCP_KEEPCNT": 3}
-"""A peer that vanished is noticed within a minute, and middleboxes that forget idle connections keep this one."""
+"""TCP keepalive settings that detect a dead peer within a minute and stop middleboxes from dropping idle connections.
+"""
 
 
 class AbortableConnection:
-    """The connection of one attempt to the API server: one socket at a time."""
+    """A connection to the API server that another thread can abort. It holds one socket at a time."""
 
     def __init__(self, on_limit: Callable[[float], None] = lambda _seconds: None) -> None:
-        """
-        :param on_limit: called with the seconds after which to abort it; each call replaces the limit before it.
+        """Create the connection without a socket.
+
+        :param on_limit: called with the seconds after which to abort the connection; each call replaces the last limit.
         """
         self._on_limit = on_limit
         self._deadline: Optional[float] = None
@@ -29,22 +34,22 @@ class AbortableConnection:
         self._handle: Optional[socket.socket] = None
         self._is_aborted = False
 
-    def allow(self, seconds: float) -> None:
-        """Limit it to so many seconds from now on."""
+    def set_time_limit(self, seconds: float) -> None:
+        """Set the connection's time limit to ``seconds`` from now."""
         self._deadline = time.monotonic() + seconds
         self._on_limit(seconds)
 
     @property
-    def is_late(self) -> bool:
+    def is_past_deadline(self) -> bool:
         return self._deadline is not None and time.monotonic() >= self._deadline
 
-    def guard(self, pool: Any) -> None:
-        """Take charge of each connection that this pool of urllib3 opens from now on."""
+    def attach_to_pool(self, pool: Any) -> None:
+        """Make every connection that a urllib3 pool opens from now on abortable."""
         owner = self
 
         class GuardedConnection(pool.ConnectionCls):  # type: ignore[misc]
             def _new_conn(self) -> socket.socket:
-                # Not ``connect``: it returns only after the handshakes with a proxy and of TLS.
+                # Not ``connect``, which returns only after the proxy and TLS handshakes.
                 sock: socket.socket = super()._new_conn()
                 owner.adopt(sock)
                 return sock
@@ -57,29 +62,29 @@ class AbortableConnection:
             if hasattr(socket, option):
                 sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
         with self._lock:
-            self._drop()
-            # TLS takes the socket over; a duplicated handle stays valid for as long as we want.
+            self._close_socket()
+            # TLS detaches the original socket; a duplicate stays valid until it is closed here.
             self._handle = sock.dup()
             if self._is_aborted:
-                self._shut()
+                self._shut_down_socket()
 
     def abort(self) -> None:
-        """End the connection, and each one that is opened later. A blocked read returns at once, as at its end."""
+        """Shut down the current socket and any opened later. A blocked read returns at once with EOF."""
         with self._lock:
             self._is_aborted = True
-            self._shut()
+            self._shut_down_socket()
 
     def close(self) -> None:
-        """Release the handle; no more connections follow."""
+        """Close the duplicated socket. Call this when no more connections will be opened."""
         with self._lock:
-            self._drop()
+            self._close_socket()
 
-    def _shut(self) -> None:
+    def _shut_down_socket(self) -> None:
         if self._handle:
             with contextlib.suppress(OSError):  # the peer closed it first
                 self._handle.shutdown(socket.SHUT_RDWR)
 
-    def _drop(self) -> None:
+    def _close_socket(self) -> None:
         if self._handle:
             self._handle.close()
             self._handle = None

@@ -1,14 +1,20 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The address of the API server and the credentials for it: options and environment -> an ApiConnection.
+"""Builds an ApiConnection (API server address and credentials) from the options and the environment.
 
-The options and the K8S_AUTH_* variables are those of kubernetes.core. The first of these that is given is the source:
-``host`` with ``api_key``; a kubeconfig (or a context of the default one); ``host`` alone, without any credentials; the
-variable KUBECONFIG; the service account of the pod that this runs in; ~/.kube/config. Each option overrides the
-source's value.
-A variable never mixes the credentials of one API server into a topology that names another: with an own ``host`` only
-those about credentials count, with an own ``kubeconfig`` none.
+The options and the K8S_AUTH_* variables match kubernetes.core. The first of these that is set supplies the settings,
+and each option then overrides the corresponding setting:
+
+1. ``host`` with ``api_key``
+2. a kubeconfig, or a context of the default kubeconfig
+3. ``host`` alone, without credentials
+4. the KUBECONFIG variable
+5. the service account of the pod that this process runs in
+6. ~/.kube/config
+
+Variables never redirect a topology to another API server. If the topology sets ``host``, only the variables for
+credentials apply. If it sets ``kubeconfig``, none apply.
 """
 
 from __future__ import annotations
@@ -20,10 +26,10 @@ from dataclasses import dataclass, field
 from typing import Any, Mapping, Optional
 
 from .._model.errors import OptionError
-from .kubeconfig import Loaded, client_configuration, load_kubeconfig
-from .kubeconfig_files import KubeconfigSource, choose, source_of
+from .kubeconfig import LoadedConfig, client_configuration, load_kubeconfig
+from .kubeconfig_files import KubeconfigSource, select_context, source_of
 from .token_configuration import TokenConfiguration, load_service_account
-from .transport import context_of, is_proxied, pool_of, require_urllib3, tls_digest
+from .transport import create_pool, create_tls_context, is_proxied, require_urllib3, tls_digest
 
 USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -36,21 +42,21 @@ _ENVIRONMENT = {
     "kubeconfig": ("K8S_AUTH_KUBECONFIG",),
     "validate_certs": ("K8S_AUTH_VALIDATE_CERTS", "K8S_AUTH_VERIFY_SSL"),
 }
-# A header's value must be valid: the error of http.client for an invalid one quotes it, token included.
+# Validate the header value first: http.client's error for an invalid value quotes it, token included.
 _CREDENTIAL = re.compile(r"[\x21-\x7e]+( [\x21-\x7e]+)?")
 
 
 @dataclass(frozen=True)
 class ApiConnection:
-    """How to send requests to one API server.
+    """The address, credentials and connection pool for requests to one API server.
 
-    namespace: the one to read when the topology names none.
+    namespace: the default namespace, used if the topology sets none.
     configuration: a :class:`TokenConfiguration` or the kubernetes client's, with TLS, client certificate and proxy.
-    tls: None with http://.
-    pool: a urllib3 pool, made from those two.
-    headers: of each request. A name may occur several times.
-    secrets: what no message may show.
-    tls_identity: equal for those whose ``tls`` was made of the same settings and certificates.
+    tls: the TLS context; None for http://.
+    pool: a urllib3 pool, built from ``configuration`` and ``tls``.
+    headers: sent with each request. A name may occur several times.
+    secrets: values that must be masked in messages.
+    tls_identity: equal for connections with the same TLS settings and certificates.
     """
 
     host: str
@@ -64,61 +70,62 @@ class ApiConnection:
 
     @property
     def is_basic(self) -> bool:
-        """Whether a user name and a password are sent."""
+        """Whether requests use HTTP basic authentication."""
         return dict(self.headers).get("authorization", "").lower().startswith("basic ")
 
     def headers_for_urllib3(self) -> Any:
-        """The headers in a type that allows a name several times, unlike ``dict``."""
+        """Return the headers as an HTTPHeaderDict, which allows repeated names."""
         from urllib3._collections import HTTPHeaderDict
 
         return HTTPHeaderDict(self.headers)
 
     def namespaces(self, config: Mapping[str, Any]) -> list[str]:
-        """The namespaces of the topology's nodes."""
+        """Return the namespaces in which to discover the topology's nodes."""
         if config["namespaces"]:
             return list(dict.fromkeys(config["namespaces"]))
         return [config["namespace"] or self.namespace]
 
 
 def connect(config: Mapping[str, Any]) -> ApiConnection:
-    """Prepare a connection. Nothing is sent yet, but a kubeconfig's credential plugin may run.
+    """Build the connection to the API server. No request is sent, but a kubeconfig's credential plugin may run.
 
     :raises OptionError: an option, or the kubeconfig, is wrong.
-    :raises DiscoveryError: the kubeconfig's credential plugin gave nothing.
+    :raises DiscoveryError: the kubeconfig's credential plugin returned no credentials.
     :raises MissingLibraryError: the kubernetes client, or urllib3, is not installed.
     """
     options = _with_environment(config)
-    loaded = _loaded(options)
+    loaded = _load_settings(options)
     configuration = loaded.configuration
     require_urllib3()
-    _override(options, configuration)
+    _apply_options(options, configuration)
     host = _checked_host(configuration.host)
     digest = tls_digest(configuration)
-    tls = context_of(configuration) if host.startswith("https:") else None
+    tls = create_tls_context(configuration) if host.startswith("https:") else None
     credentials = _credentials(configuration)
     return ApiConnection(
         host,
         loaded.namespace,
         configuration,
         tls,
-        pool_of(configuration, tls),
+        create_pool(configuration, tls),
         (("Accept", "application/json"), ("User-Agent", USER_AGENT), *credentials.items(), *loaded.headers),
         tuple(part for part in credentials.get("authorization", "").split(" ")[1:] if part),
-        # If a file was replaced meanwhile, nobody knows which of the two it has.
+        # If a certificate file was replaced meanwhile, it is unknown which version was loaded: match nothing.
         digest if digest == tls_digest(configuration) else object(),
     )
 
 
 def target_of(config: Mapping[str, Any]) -> tuple[Any, ...]:
-    """What :func:`connect` would ask: the API server and the namespace. The token and the user are not among it, but a
-    password for the proxy may be.
+    """Return a key that identifies the API server and namespace that :func:`connect` would use.
+
+    The key contains neither the token nor the user, but may contain a proxy password.
 
     :raises OptionError: the kubeconfig is wrong, or there is none.
     """
     options = _with_environment(config)
     source = _kubeconfig(options)
     if source:
-        chosen = choose(source, options["context"])
+        chosen = select_context(source, options["context"])
         return options["host"], chosen.context, chosen.namespace, chosen.cluster
     if options["host"]:
         return (options["host"],)
@@ -127,8 +134,8 @@ def target_of(config: Mapping[str, Any]) -> tuple[Any, ...]:
     return configuration.host, namespace
 
 
-def way_to(config: Mapping[str, Any]) -> tuple[Any, ...]:
-    """The options that :func:`connect` uses: where they are equal, so are the server and the credentials."""
+def connection_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
+    """Return the options that :func:`connect` uses. Equal options mean the same server and credentials."""
     return tuple(config[option] for option in _ENVIRONMENT)
 
 
@@ -152,21 +159,19 @@ def _with_environment(config: Mapping[str, Any]) -> dict[str, Any]:
     return options
 
 
-def _loaded(options: Mapping[str, Any]) -> Loaded:
-    """What the source says, before the options override it."""
+def _load_settings(options: Mapping[str, Any]) -> LoadedConfig:
+    """Load the settings from a kubeconfig or the service account, before options override them."""
     source = _kubeconfig(options)
     if source:
         return load_kubeconfig(source, options["context"], options["host"])
-    # There are many ways to say for which hosts a proxy is used, and the kubernetes client knows them.
+    # The kubernetes client implements the many NO_PROXY formats, so use it whenever a proxy is set.
     configuration = client_configuration() if is_proxied(options["host"]) else TokenConfiguration()
     namespace = "default" if options["host"] else load_service_account(SERVICE_ACCOUNT, configuration)
-    return Loaded(configuration, namespace, ())
+    return LoadedConfig(configuration, namespace, ())
 
 
 def _kubeconfig(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
-    """
-    :returns: the kubeconfig files to read; None where ``host`` or the service account of a pod is used.
-    """
+    """Return the kubeconfig files to read, or None if ``host`` or the pod's service account is used instead."""
     if options["host"] and (options["api_key"] or not (options["kubeconfig"] or options["context"])):
         return None
     if options["kubeconfig"]:
@@ -178,25 +183,25 @@ def _kubeconfig(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
     if not os.path.exists(os.path.expanduser(DEFAULT_KUBECONFIG)):
         raise OptionError(
             "config.kubeconfig",
-            f"the address of the API server is unknown: no kubeconfig is given, {DEFAULT_KUBECONFIG} is not there, and "
-            "this is not a pod with a service account; give kubeconfig, or host and api_key",
+            f"the address of the API server is unknown: this option is not set, {DEFAULT_KUBECONFIG} does not exist, "
+            "and this is not a pod with a service account; set kubeconfig, or host and api_key",
         )
     return source_of(DEFAULT_KUBECONFIG, must_exist=True)
 
 
-def _override(options: Mapping[str, Any], configuration: Any) -> None:
+def _apply_options(options: Mapping[str, Any], configuration: Any) -> None:
     if options["host"]:
         configuration.host = options["host"]
     if options["api_key"]:
         configuration.api_key = {"authorization": "Bearer " + options["api_key"].strip()}
     if options["ca_cert"]:
-        configuration.ssl_ca_cert = _readable("config.ca_cert", options["ca_cert"])
+        configuration.ssl_ca_cert = _check_readable("config.ca_cert", options["ca_cert"])
         configuration.ca_cert_data = None
     if options["validate_certs"] is not None:
         configuration.verify_ssl = options["validate_certs"]
 
 
-def _readable(option: str, path: str) -> str:
+def _check_readable(option: str, path: str) -> str:
     try:
         with open(path, "rb"):
             return path
@@ -206,7 +211,7 @@ def _readable(option: str, path: str) -> str:
 
 def _checked_host(host: str) -> str:
     if re.match(r"https?://[^/]*@", host):
-        raise OptionError("config.host", "contains credentials (not shown); give a token as api_key")
+        raise OptionError("config.host", "contains credentials (not shown); remove them and set api_key to a token")
     if not re.fullmatch(r"https?://[^\s/?#]+(/[^\s?#]*)?", host):
         raise OptionError("config.host", f"{host!r} is not a URL such as 'https://10.0.0.1:6443'")
     return host.rstrip("/")
@@ -218,5 +223,5 @@ def _credentials(configuration: Any) -> dict[str, str]:
         return {}
     value = setting["value"].strip()
     if not _CREDENTIAL.fullmatch(value):
-        raise OptionError("config.api_key", "the token (not shown) contains characters that a token cannot have")
+        raise OptionError("config.api_key", "the token (not shown) contains invalid characters")
     return {"authorization": value}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Explains a refusal by the API server or by a proxy, or a failure to reach the server, and says what to do."""
+"""Builds troubleshooting advice for errors from the API server or a proxy, and for connection failures."""
 
 from __future__ import annotations
 
@@ -16,49 +16,55 @@ from .._io.secrets import mask
 from .._io.text import one_line
 from .auth import ApiConnection
 
-_TIME = "%Y-%m-%d %H:%M UTC"
+_TIME_FORMAT = "%Y-%m-%d %H:%M UTC"
 _MAX_CERTIFICATE_BYTES = 1024 * 1024
 _HOST = "config.host (or the kubeconfig's server)"
-# The words of Go, nginx and Apache, which answer plain HTTP on a TLS port before the API server sees it.
-_IS_TLS = re.compile(r"HTTP request to an HTTPS server|plain HTTP request was sent to HTTPS|speaking plain HTTP to")
-# Kubernetes authorizes a request as a path where it is not about an object.
-_NO_OBJECT = re.compile(r"cannot [a-z]+ path \"")
-_NO_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNKNOWN_PROTOCOL", "HTTP_REQUEST")
-_OUR_CERTIFICATE = re.compile(r"ALERT_(?:CERTIFICATE|BAD_CERTIFICATE|UNKNOWN_CA|UNSUPPORTED)|CERTIFICATE_REQUIRED")
+# What Go, nginx and Apache respond when they receive plain HTTP on a TLS port.
+_PLAIN_HTTP_ON_TLS_PORT = re.compile(
+    r"HTTP request to an HTTPS server|plain HTTP request was sent to HTTPS|speaking plain HTTP to"
+)
+# Kubernetes mentions a path in a 403 only if the URL does not refer to a resource.
+_NON_RESOURCE_PATH = re.compile(r"cannot [a-z]+ path \"")
+_NOT_TLS_ERRORS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNKNOWN_PROTOCOL", "HTTP_REQUEST")
+_CLIENT_CERTIFICATE_ALERT = re.compile(
+    r"ALERT_(?:CERTIFICATE|BAD_CERTIFICATE|UNKNOWN_CA|UNSUPPORTED)|CERTIFICATE_REQUIRED"
+)
 
 
-def explanation(connection: ApiConnection, status: int, body: bytes) -> Optional[str]:
-    """Explain a refusal; None if its meaning depends on the request."""
+def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Optional[str]:
+    """Return advice for an HTTP error response, or None if the advice depends on the request."""
     text = body.decode("utf-8", "replace").replace('\\"', '"')
     if status == 401:
-        return _unauthorized(connection)
+        return _unauthorized_advice(connection)
     if status == 403 and "cannot impersonate" in text:
-        return "the kubeconfig's user has an 'as', for which the verb 'impersonate' on that must be allowed"
-    if status == 400 and connection.host.startswith("http:") and _IS_TLS.search(text):
-        return f"{_HOST} begins with http://, and this port speaks TLS: write https://"
+        return (
+            "the kubeconfig's user impersonates another identity ('as'), so RBAC must allow it the verb 'impersonate'"
+        )
+    if status == 400 and connection.host.startswith("http:") and _PLAIN_HTTP_ON_TLS_PORT.search(text):
+        return f"{_HOST} begins with http://, but this port expects TLS: use https://"
     path = urlsplit(connection.host).path
-    if status == 403 and path and _NO_OBJECT.search(text):
-        return f"{_HOST} has the path {path!r}, which is not the root of this server's API: leave it out"
+    if status == 403 and path and _NON_RESOURCE_PATH.search(text):
+        return f"{_HOST} has the path {path!r}, which is not the root of this server's API: remove the path"
     if status == 403 and '"system:anonymous"' in text:
-        return f"it treats the request as anonymous: {_unauthorized(connection)}"
+        return f"the server treats the request as anonymous: {_unauthorized_advice(connection)}"
     if status == 400 and not text.lstrip().startswith("{"):
-        return f"it is not an API server: check {_HOST}"
+        return f"the response is not from a Kubernetes API server: check {_HOST}"
     return None
 
 
-def _unauthorized(connection: ApiConnection) -> str:
-    """Describe the credentials that were sent, and what may be wrong with them."""
+def _unauthorized_advice(connection: ApiConnection) -> str:
+    """Explain a 401: name the credentials that were sent, and what may be wrong with them."""
     sent = []
-    if certificate := _client_certificate(connection):
+    if certificate := _client_certificate_advice(connection):
         sent.append(certificate)
     if connection.is_basic:
         sent.append("the user name or the password of the kubeconfig is wrong")
     elif connection.secrets:
         sent.append("the token (config.api_key, the kubeconfig's or the service account's) is wrong or expired")
-    return " and ".join(sent) or "no credentials were sent: give config.api_key, or a kubeconfig with a user"
+    return "; ".join(sent) or "no credentials were sent: set config.api_key, or use a kubeconfig with a user"
 
 
-def _client_certificate(connection: ApiConnection) -> Optional[str]:
+def _client_certificate_advice(connection: ApiConnection) -> Optional[str]:
     """Describe what may be wrong with the client certificate; None if none was sent."""
     path = connection.configuration.cert_file
     if not path or not connection.host.startswith("https:"):
@@ -69,10 +75,10 @@ def _client_certificate(connection: ApiConnection) -> Optional[str]:
         return "the client certificate is not accepted"
     now, what = datetime.now(timezone.utc), f"the client certificate of {one_line(subject)!r}"
     if now > ends:
-        return f"{what} ended on {ends:{_TIME}}: renew it, or its kubeconfig"
+        return f"{what} expired on {ends:{_TIME_FORMAT}}: renew the certificate or get a new kubeconfig"
     if now < begins:
-        return f"{what} begins on {begins:{_TIME}}: is the clock right?"
-    return f"{what} (until {ends:{_TIME}}) is not accepted: is it of this cluster?"
+        return f"{what} is not valid before {begins:{_TIME_FORMAT}}: check the system clock"
+    return f"{what} (valid until {ends:{_TIME_FORMAT}}) is not accepted: check that it belongs to this cluster"
 
 
 def read_certificate(path: str) -> tuple[str, datetime, datetime]:
@@ -96,41 +102,46 @@ def read_certificate(path: str) -> tuple[str, datetime, datetime]:
     return subject, begins.replace(tzinfo=timezone.utc), ends.replace(tzinfo=timezone.utc)
 
 
-def about_path(connection: ApiConnection) -> str:
+def path_advice(connection: ApiConnection) -> str:
     """Return the advice for a 404."""
     path = urlsplit(connection.host).path
-    return f"is the API's root at the path {path!r} of {_HOST}?" if path else "does config.host need a path?"
+    if path:
+        return f"check that {path!r}, the path in {_HOST}, is the root of the API"
+    return "check whether config.host needs a path"
 
 
-def about_tls(connection: ApiConnection, error: BaseException) -> str:
+def tls_advice(connection: ApiConnection, error: BaseException) -> str:
     """Return the advice for a failed TLS handshake."""
     text = f"{getattr(error, 'reason', None) or ''} {error}".upper().replace(" ", "_")
-    if any(sign in text for sign in _NO_TLS):
-        return f"the port does not use TLS: is it http:// in {_HOST}, or another port?"
-    if _OUR_CERTIFICATE.search(text):
-        return _client_certificate(connection) or "it requires a client certificate, and the kubeconfig's user has none"
+    if any(sign in text for sign in _NOT_TLS_ERRORS):
+        return f"the port does not use TLS: check the scheme and port in {_HOST}"
+    if _CLIENT_CERTIFICATE_ALERT.search(text):
+        return (
+            _client_certificate_advice(connection)
+            or "the server requires a client certificate, but the kubeconfig's user has none"
+        )
     if "EOF" in text:
         return (
-            _client_certificate(connection)
-            or f"it closed the connection during the handshake: does {_HOST} lead to the API server?"
+            _client_certificate_advice(connection)
+            or f"the server closed the connection during the handshake: check that {_HOST} is the API server"
         )
     return "check config.ca_cert (or the kubeconfig's certificates) and the name in config.host"
 
 
-def about_break(connection: ApiConnection, error: BaseException) -> str:
-    """Return the advice, possibly empty, for a connection that was closed without an answer.
+def disconnect_advice(connection: ApiConnection, error: BaseException) -> str:
+    """Return advice, possibly empty, for a connection that was closed without a response.
 
-    A server that rejects a certificate may close the connection before it says so.
+    A server that rejects a client certificate may close the connection without sending a TLS alert.
     """
     if not isinstance(error, (http.client.BadStatusLine, ConnectionError)):
         return ""
     if connection.host.startswith("http:"):
-        return f"; does this port speak TLS (https:// in {_HOST})?"
-    certificate = _client_certificate(connection)
+        return f"; if this port expects TLS, use https:// in {_HOST}"
+    certificate = _client_certificate_advice(connection)
     return f"; {certificate}" if certificate else ""
 
 
-def message_of(connection: ApiConnection, body: bytes, headers: Mapping[str, str]) -> str:
+def status_message(connection: ApiConnection, body: bytes, headers: Mapping[str, str]) -> str:
     """Return the message of the server's Status object: shortened, on one line, and without secrets."""
     try:
         message = json.loads(body)["message"]
@@ -138,12 +149,12 @@ def message_of(connection: ApiConnection, body: bytes, headers: Mapping[str, str
         message = None
     if not isinstance(message, str):
         content = headers.get("Content-Type") or "no content type"
-        return f"(no answer of a Kubernetes API server, but {content[:80]!r})"
+        return f"(not a Kubernetes API response: {content[:80]!r})"
     return sanitized(connection, message)
 
 
-def says_gone(body: bytes, pod: str) -> bool:
-    """Whether the server itself has no such pod. It answers 404 to a wrong path too, and so does a proxy."""
+def is_pod_not_found(body: bytes, pod: str) -> bool:
+    """Return True if a 404 means that the pod does not exist. A wrong path or a proxy can cause a 404 too."""
     try:
         return bool(json.loads(body)["message"] == f'pods "{pod}" not found')
     except (ValueError, RecursionError, KeyError, TypeError):
@@ -151,13 +162,13 @@ def says_gone(body: bytes, pod: str) -> bool:
 
 
 def sanitized(connection: ApiConnection, message: Any) -> str:
-    """Make a message of the server safe to show."""
+    """Return a message from the API server on one line, shortened and with secrets masked."""
     if not isinstance(message, str):
         return "(no message)"
     return one_line(mask(message, connection.secrets))
 
 
-def root_of(error: BaseException) -> BaseException:
+def root_cause(error: BaseException) -> BaseException:
     """Return the innermost error: urllib3 wraps the useful one in others that repeat the URL."""
     inner = error.__cause__ or next((arg for arg in error.args if isinstance(arg, BaseException)), None)
-    return root_of(inner) if inner is not None else error
+    return root_cause(inner) if inner is not None else error

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Turns a kubeconfig into the kubernetes client's configuration, with errors that are clear and show no secret.
+"""Loads a kubeconfig into a client configuration, with error messages that contain no secrets.
 
-The client's own messages may quote whole entries of the file. It also differs from kubectl in merging files, credential
-plugins and impersonation, so it gets one context without these. It does the rest: sign-in providers, and files for the
-certificates inside the kubeconfig.
+The kubernetes client's own messages may quote whole entries of the file. The client also differs from kubectl in how it
+merges files, runs credential plugins and impersonates. It is therefore given a single, already resolved context, and
+handles only auth providers and the temporary files for embedded certificates.
 """
 
 from __future__ import annotations
@@ -18,43 +18,50 @@ from urllib.parse import quote
 
 from .._model.errors import DiscoveryError, MissingLibraryError, OptionError
 from .credential_plugin import credentials_of
-from .kubeconfig_files import Chosen, KubeconfigSource, MalformedError, choose, not_a_kubeconfig, text_in
+from .kubeconfig_files import (
+    KubeconfigSource,
+    KubeContext,
+    MalformedError,
+    get_string,
+    not_a_kubeconfig,
+    select_context,
+)
 from .token_configuration import token_configuration_of
 from .transport import is_proxied
 
-_IMPORTING = threading.Lock()
-_FILES = threading.Lock()
+_IMPORT_LOCK = threading.Lock()
+_TEMP_FILE_LOCK = threading.Lock()
 _PROXY = re.compile(r"(?:https?|socks5h?)://[^\s/?#]+/?")
 
 
-class Loaded(NamedTuple):
-    """A ``TokenConfiguration`` or the client's, the namespace of the context, and the headers to send in addition."""
+class LoadedConfig(NamedTuple):
+    """The settings loaded from a kubeconfig: the client configuration, the context's namespace, and extra headers."""
 
     configuration: Any
     namespace: str
     headers: tuple[tuple[str, str], ...]
 
 
-def load_kubeconfig(source: KubeconfigSource, context: Optional[str], host: Optional[str]) -> Loaded:
+def load_kubeconfig(source: KubeconfigSource, context: Optional[str], host: Optional[str]) -> LoadedConfig:
     """Read a kubeconfig. The file is never written to.
 
-    :param context: None for the file's current one.
-    :param host: the URL that is asked in the place of its server, if there is one.
-    :raises MissingLibraryError: it takes a library that is not installed.
+    :param context: the context to use; None for the current context.
+    :param host: a URL that overrides the kubeconfig's server.
+    :raises MissingLibraryError: the kubeconfig needs a library that is not installed.
     :raises OptionError: the file can't be read, is not a kubeconfig, or has no such context.
-    :raises DiscoveryError: its credential plugin, or sign-in provider, gave no credentials.
+    :raises DiscoveryError: the credential plugin or auth provider returned no credentials.
     """
-    chosen = choose(source, context)
-    whose = f"user {chosen.user_name!r} in {chosen.source}"
+    chosen = select_context(source, context)
+    user_label = f"user {chosen.user_name!r} in {chosen.source}"
     try:
-        headers = impersonation(chosen.user, whose)
+        headers = impersonation(chosen.user, user_label)
         proxy = _proxy(chosen.cluster)
-        user = _signed_in(chosen, whose)
+        user = _user_with_credentials(chosen, user_label)
     except MalformedError as error:
         raise not_a_kubeconfig(chosen.source.paths, str(error)) from None
-    with_a_token = token_configuration_of(chosen.cluster, user)
-    if with_a_token and not is_proxied(host or with_a_token.host):
-        return Loaded(with_a_token, chosen.namespace, headers)
+    token_only = token_configuration_of(chosen.cluster, user)
+    if token_only and not is_proxied(host or token_only.host):
+        return LoadedConfig(token_only, chosen.namespace, headers)
     configuration = client_configuration()
     _load(chosen, user, configuration)
     configuration.refresh_api_key_hook = None  # it would restore the values of the file
@@ -66,47 +73,48 @@ def load_kubeconfig(source: KubeconfigSource, context: Optional[str], host: Opti
     if provider and not configuration.auth_settings() and not configuration.cert_file:
         name = provider.get("name") if isinstance(provider, dict) else None
         raise DiscoveryError(
-            f"the auth-provider {name!r} of {whose} gave no credentials; newer clusters have a credential plugin (exec)"
-            " in its place"
+            f"the auth-provider {name!r} of {user_label} returned no credentials; newer clusters use a credential"
+            " plugin"
+            " (exec) instead"
         )
-    return Loaded(configuration, chosen.namespace, headers)
+    return LoadedConfig(configuration, chosen.namespace, headers)
 
 
 def client_configuration() -> Any:
-    """An empty one of the kubernetes client.
+    """Create an empty ``Configuration`` of the kubernetes client.
 
     :raises MissingLibraryError: the kubernetes client is not installed.
     """
     try:
-        # Some of its modules import one another in a circle: a second thread could see them half imported.
-        with _IMPORTING:
+        # The client has circular imports, so a second thread could see a partly imported module.
+        with _IMPORT_LOCK:
             from kubernetes.client import Configuration
     except ImportError:
         raise MissingLibraryError("kubernetes", traceback.format_exc()) from None
-    # Calling the class itself would copy the process-wide default where somebody has set one.
+    # Calling the class directly would copy the process-wide default, if other code has set one.
     configuration = type.__call__(Configuration)
-    configuration.tls_server_name = None  # an old client does not know it
+    configuration.tls_server_name = None  # old clients lack this attribute
     return configuration
 
 
 def _proxy(cluster: Mapping[str, Any]) -> str:
-    """As kubectl uses it: the host's name is looked up behind a SOCKS proxy, not before it."""
-    proxy = text_in(cluster, "proxy-url", "its cluster")
+    """Return the cluster's validated ``proxy-url``. As with kubectl, a SOCKS proxy resolves the host name."""
+    proxy = get_string(cluster, "proxy-url", "its cluster")
     if proxy and not _PROXY.fullmatch(proxy):
         shown = "(not shown)" if "@" in proxy else repr(proxy)
-        raise MalformedError(f"the proxy-url {shown} of its cluster is not a URL of http, https or socks5")
+        raise MalformedError(f"the proxy-url {shown} of its cluster is not an http, https or socks5 URL")
     return re.sub("^socks5:", "socks5h:", proxy)
 
 
-def _signed_in(chosen: Chosen, whose: str) -> dict[str, Any]:
-    """Return the user with its token. Like kubectl, run its credential plugin only if it has no other credentials."""
+def _user_with_credentials(chosen: KubeContext, user_label: str) -> dict[str, Any]:
+    """Return the kubeconfig user with its token. Like kubectl, run the plugin only if it has no other credentials."""
     user = dict(chosen.user)
-    token = _token(user, whose)
+    token = _token(user, user_label)
     plugin = user.pop("exec", None)
     if token:
         user["token"] = token
     elif plugin and not _has_credentials(user):
-        user.update(credentials_of(whose, plugin, chosen.cluster))
+        user.update(credentials_of(user_label, plugin, chosen.cluster))
     return user
 
 
@@ -115,9 +123,9 @@ def _has_credentials(user: Mapping[str, Any]) -> bool:
     return has_certificate or bool(user.get("username"))
 
 
-def _token(user: dict[str, Any], whose: str) -> str:
-    """The token of the file wins, since that file is kept up to date."""
-    token, path = text_in(user, "token", whose), user.pop("tokenFile", None)
+def _token(user: dict[str, Any], user_label: str) -> str:
+    """Return the user's token. ``tokenFile`` takes precedence over ``token``, because the file is kept up to date."""
+    token, path = get_string(user, "token", user_label), user.pop("tokenFile", None)
     if not path:
         return token
     try:
@@ -128,29 +136,32 @@ def _token(user: dict[str, Any], whose: str) -> str:
             return token
         problem = getattr(error, "strerror", None) or "it is not text"
         raise OptionError(
-            "config.kubeconfig", f"{path!r}, the tokenFile of {whose}, can't be read: {problem}"
+            "config.kubeconfig", f"{path!r}, the tokenFile of {user_label}, can't be read: {problem}"
         ) from None
 
 
-def _load(chosen: Chosen, user: Mapping[str, Any], configuration: Any) -> None:
+def _load(chosen: KubeContext, user: Mapping[str, Any], configuration: Any) -> None:
     from kubernetes.config import kube_config
 
     client: Any = kube_config
     paths, name = chosen.source.paths, chosen.context
-    one = {
+    single_context = {
         "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
         "clusters": [{"name": name, "cluster": dict(chosen.cluster)}],
         "users": [{"name": name, "user": dict(user)}] if user else [],
     }
     try:
-        # The client writes keys to files that all threads share, and names one before it is written.
-        with _FILES:
-            client.KubeConfigLoader(one, active_context=name, config_base_path="").load_and_set(configuration)
+        # The client writes keys to temporary files that all threads share, and publishes a file's name before writing
+        # it.
+        with _TEMP_FILE_LOCK:
+            client.KubeConfigLoader(single_context, active_context=name, config_base_path="").load_and_set(
+                configuration
+            )
     except client.ConfigException as error:
         raise not_a_kubeconfig(paths, _without_entries(str(error))) from None
     except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise not_a_kubeconfig(paths, f"{type(error).__name__} in context {name!r}") from None
-    except Exception as error:  # the sign-in providers of the client raise whatever their libraries raise
+    except Exception as error:  # the client's auth providers pass on any exception from their libraries
         raise DiscoveryError(
             f"the credentials of {chosen.source} could not be obtained: {type(error).__name__}"
         ) from None
@@ -164,39 +175,40 @@ def _without_entries(text: str) -> str:
 _HEADER_SAFE = "!#$&'*+^`|"
 
 
-def impersonation(user: Mapping[str, Any], whose: str) -> tuple[tuple[str, str], ...]:
+def impersonation(user: Mapping[str, Any], user_label: str) -> tuple[tuple[str, str], ...]:
     """Turn the ``as`` keys of a kubeconfig's user into request headers. The kubernetes client ignores these keys.
 
     https://kubernetes.io/docs/reference/access-authn-authz/authentication/#user-impersonation
 
     :param user: an entry of a kubeconfig's users.
-    :param whose: for messages.
+    :param user_label: describes the kubeconfig user in messages.
     :returns: names and values of headers; a name is repeated for each of its values, as the API server expects.
-    :raises MalformedError: a value has the wrong type, or no header can carry it.
+    :raises MalformedError: a value has the wrong type, or is not valid in an HTTP header.
     """
-    name, uid = text_in(user, "as", whose), text_in(user, "as-uid", whose)
-    groups = _texts(user.get("as-groups") or [], "as-groups", whose)
+    name, uid = get_string(user, "as", user_label), get_string(user, "as-uid", user_label)
+    groups = _string_list(user.get("as-groups") or [], "as-groups", user_label)
     extra = user.get("as-user-extra") or {}
     if not isinstance(extra, dict) or not all(isinstance(key, str) and key for key in extra):
-        raise MalformedError(f"'as-user-extra' of {whose} is not a mapping of texts")
+        raise MalformedError(f"'as-user-extra' of {user_label} is not a mapping with string keys")
     if not name:
         if uid or groups or extra:
-            raise MalformedError(f"{whose} has as-uid, as-groups or as-user-extra, and no 'as', which they belong to")
+            raise MalformedError(f"{user_label} has as-uid, as-groups or as-user-extra, which require 'as'")
         return ()
     headers = [("Impersonate-User", name)]
     headers += [("Impersonate-Uid", uid)] if uid else []
     headers += [("Impersonate-Group", group) for group in groups]
     for key, values in extra.items():
         header = f"Impersonate-Extra-{quote(key.lower(), safe=_HEADER_SAFE)}"
-        headers += [(header, value) for value in _texts(values, "as-user-extra", whose)]
+        headers += [(header, value) for value in _string_list(values, "as-user-extra", user_label)]
     if not all(value.isascii() and value.isprintable() and value == value.strip() for _header, value in headers):
         raise MalformedError(
-            f"an 'as' key of {whose} contains characters that a header cannot have: use ASCII without outer blanks"
+            f"an 'as' key of {user_label} contains characters that are invalid in an HTTP header: use ASCII without"
+            " leading or trailing spaces"
         )
     return tuple(headers)
 
 
-def _texts(values: Any, key: str, whose: str) -> list[str]:
+def _string_list(values: Any, key: str, user_label: str) -> list[str]:
     if not isinstance(values, list) or not all(isinstance(value, str) for value in values):
-        raise MalformedError(f"{key!r} of {whose} is not a list of texts; write numbers in quotes")
+        raise MalformedError(f"{key!r} of {user_label} must be a list of strings; write numbers in quotes")
     return values

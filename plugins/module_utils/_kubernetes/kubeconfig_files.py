@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The files of a kubeconfig, read and merged as kubectl does.
+"""Reads and merges kubeconfig files the way kubectl does.
 
 https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files
 
@@ -32,12 +32,12 @@ Entries = Mapping[str, Optional[Mapping[str, Any]]]
 
 
 class MalformedError(ValueError):
-    """It is not a kubeconfig. The text says why, without any value that may be secret."""
+    """A kubeconfig is malformed. The message gives the reason and quotes no value that may be secret."""
 
 
 @dataclass(frozen=True)
 class KubeconfigSource:
-    """The files to read. ``must_exist``: all of them have to exist; otherwise one is enough, as for KUBECONFIG."""
+    """The kubeconfig files to read. Without ``must_exist``, missing files are skipped, as they are for KUBECONFIG."""
 
     paths: tuple[str, ...]
     must_exist: bool
@@ -47,9 +47,11 @@ class KubeconfigSource:
 
 
 @dataclass(frozen=True)
-class Chosen:
-    """A context with its cluster and its user. ``user`` is empty where the context names none. Paths in both are
-    absolute, and empty or null values are left out."""
+class KubeContext:
+    """The selected kubeconfig context, with its cluster and user entries.
+
+    ``user`` is empty if the context has no user. Paths are absolute, and empty or null values are omitted.
+    """
 
     source: KubeconfigSource
     context: str
@@ -68,24 +70,22 @@ class _KubeconfigFile:
 
 
 def source_of(text: str, must_exist: bool) -> KubeconfigSource:
-    """
-    :param text: one path, or several joined as in the variable KUBECONFIG.
-    """
-    whole = os.path.expanduser(text)
-    parts = [whole] if os.path.exists(whole) else map(os.path.expanduser, text.split(os.pathsep))
+    """Parse one kubeconfig path, or several paths joined as in the KUBECONFIG variable."""
+    single_path = os.path.expanduser(text)
+    parts = [single_path] if os.path.exists(single_path) else map(os.path.expanduser, text.split(os.pathsep))
     return KubeconfigSource(tuple(dict.fromkeys(filter(None, parts))), must_exist)
 
 
-def choose(source: KubeconfigSource, context: Optional[str]) -> Chosen:
-    """Read the files, and choose a context.
+def select_context(source: KubeconfigSource, context: Optional[str]) -> KubeContext:
+    """Read and merge the kubeconfig files, and select a context.
 
-    :param context: None for the current one.
+    :param context: the context to select; None for the current context.
     :raises OptionError: a file can't be read or is not a kubeconfig, or there is no such context.
     """
-    files = list(_files(source))
+    files = list(_read_files(source))
     if not files:
-        named = ", ".join(map(repr, source.paths)) or "it names none"
-        problem = f"none is given, and no file of the variable KUBECONFIG is there: {named}"
+        named = ", ".join(map(repr, source.paths)) or "it lists no path"
+        problem = f"is not set, and no file in the KUBECONFIG variable exists: {named}"
         raise OptionError(_OPTION, problem)
     if all(file.is_empty for file in files):
         raise not_a_kubeconfig(source.paths, "it is empty")
@@ -94,7 +94,7 @@ def choose(source: KubeconfigSource, context: Optional[str]) -> Chosen:
     current = next((file.current for file in files if file.current), "")
     name = _checked_context(read, context or current, merged["contexts"])
     try:
-        return _chosen(read, name, merged)
+        return _resolve_context(read, name, merged)
     except MalformedError as error:
         raise not_a_kubeconfig(read.paths, str(error)) from None
 
@@ -103,19 +103,19 @@ def not_a_kubeconfig(paths: Sequence[str], problem: str) -> OptionError:
     return OptionError(_OPTION, f"{', '.join(map(repr, paths))} is not a kubeconfig: {problem}")
 
 
-def text_in(entry: Mapping[str, Any], key: str, what: str) -> str:
-    """
-    :param what: the owner of the entry, for the error.
-    :returns: an empty text where the key is missing.
-    :raises MalformedError: the value is not text. YAML reads an unquoted token of digits as a number.
+def get_string(entry: Mapping[str, Any], key: str, what: str) -> str:
+    """Return a string value of a kubeconfig entry, or an empty string if the key is missing.
+
+    :param what: describes the entry in the error message.
+    :raises MalformedError: the value is not a string. YAML reads an unquoted token of digits as a number.
     """
     value = entry.get(key)
     if value is not None and not isinstance(value, str):
-        raise MalformedError(f"{key!r} of {what} is not text; write it in quotes")
+        raise MalformedError(f"{key!r} of {what} is not a string; write it in quotes")
     return value or ""
 
 
-def _files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
+def _read_files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
     for path in source.paths:
         try:
             with open(path, "rb") as file:
@@ -125,24 +125,24 @@ def _files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
                 continue
             raise OptionError(_OPTION, f"{path!r} can't be read: {error.strerror}") from None
         try:
-            yield _file(path, content)
+            yield _parse_file(path, content)
         except MalformedError as error:
             raise not_a_kubeconfig([path], str(error)) from None
 
 
-def _file(path: str, content: bytes) -> _KubeconfigFile:
-    data = mapping_in(content, _MAX_BYTES)
+def _parse_file(path: str, content: bytes) -> _KubeconfigFile:
+    data = parse_yaml_mapping(content, _MAX_BYTES)
     base = os.path.dirname(os.path.abspath(path))
     return _KubeconfigFile(
         path,
         not data,
-        text_in(data, "current-context", "the file"),
+        get_string(data, "current-context", "the file"),
         {kind: _entries(data.get(kind), kind, key, base) for kind, key in _KINDS.items()},
     )
 
 
-def mapping_in(content: bytes, max_bytes: int) -> dict[str, Any]:
-    """Parse a YAML file of kubectl. The error, a :class:`MalformedError`, quotes nothing of the content."""
+def parse_yaml_mapping(content: bytes, max_bytes: int) -> dict[str, Any]:
+    """Parse a kubeconfig or kuberc file. Errors are raised as :class:`MalformedError` and never quote the content."""
     if len(content) > max_bytes:
         raise MalformedError(f"it is larger than {max_bytes >> 20} MiB")
     try:
@@ -169,26 +169,26 @@ def _entries(items: Any, kind: str, key: str, base: str) -> Entries:
         raise MalformedError(f"its {kind!r} are not a list of entries with a name")
     entries: dict[str, Optional[Mapping[str, Any]]] = {}
     for item in items:
-        name, entry = text_in(item, "name", f"one of the {kind}"), item.get(key) or {}
+        name, entry = get_string(item, "name", f"one of the {kind}"), item.get(key) or {}
         if not name:
             raise MalformedError(f"one of its {kind} has no name")
         if name in entries:
             raise MalformedError(f"two of its {kind} have the name {name!r}")
         if not isinstance(entry, dict):
             raise MalformedError(f"{key} {name!r} is not a mapping")
-        entries[name] = _resolved(entry, base, f"{key} {name!r}") if key in item else None
+        entries[name] = _normalize_entry(entry, base, f"{key} {name!r}") if key in item else None
     return entries
 
 
-def _resolved(entry: Mapping[str, Any], base: str, what: str) -> Mapping[str, Any]:
-    """The entry without empty values, and with absolute paths."""
+def _normalize_entry(entry: Mapping[str, Any], base: str, what: str) -> Mapping[str, Any]:
+    """Return a kubeconfig entry with empty values removed and paths made absolute."""
     settings = {key: value for key, value in entry.items() if value not in (None, "", [], {})}
     for key in _PATHS:
-        if path := text_in(settings, key, what):
+        if path := get_string(settings, key, what):
             settings[key] = os.path.join(base, path)
     plugin = settings.get("exec")
     if isinstance(plugin, dict):
-        command = text_in(plugin, "command", f"the credential plugin of {what}")
+        command = get_string(plugin, "command", f"the credential plugin of {what}")
         if os.sep in command:  # otherwise it is searched on the PATH
             settings["exec"] = {**plugin, "command": os.path.normpath(os.path.join(base, command))}
     return settings
@@ -197,24 +197,24 @@ def _resolved(entry: Mapping[str, Any], base: str, what: str) -> Mapping[str, An
 def _checked_context(source: KubeconfigSource, name: str, contexts: Entries) -> str:
     choices = f"(its contexts: {', '.join(sorted(contexts)) or 'none'})"
     if not name:
-        raise OptionError("config.context", f"is not given, and {source} has no current-context {choices}")
+        raise OptionError("config.context", f"is not set, and {source} has no current-context {choices}")
     if name not in contexts:
         raise OptionError("config.context", f"{name!r} is not in {source} {choices}")
     return name
 
 
-def _chosen(source: KubeconfigSource, name: str, merged: Mapping[str, Entries]) -> Chosen:
+def _resolve_context(source: KubeconfigSource, name: str, merged: Mapping[str, Entries]) -> KubeContext:
     what = f"context {name!r}"
     context = _entry(merged, "contexts", name, what)
-    cluster, user = (text_in(context, key, what) for key in ("cluster", "user"))
+    cluster, user = (get_string(context, key, what) for key in ("cluster", "user"))
     if not cluster:
         raise MalformedError(f"{what} names no cluster")
     settings = _entry(merged, "clusters", cluster, what)
-    if not text_in(settings, "server", f"cluster {cluster!r}"):
+    if not get_string(settings, "server", f"cluster {cluster!r}"):
         raise MalformedError(f"cluster {cluster!r} has no server")
-    namespace = text_in(context, "namespace", what) or "default"
+    namespace = get_string(context, "namespace", what) or "default"
     credentials = _entry(merged, "users", user, what) if user else {}
-    return Chosen(source, name, namespace, settings, user, credentials)
+    return KubeContext(source, name, namespace, settings, user, credentials)
 
 
 def _entry(merged: Mapping[str, Entries], kind: str, name: str, what: str) -> Mapping[str, Any]:

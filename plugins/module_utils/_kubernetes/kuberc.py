@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The credential plugin policy in kubectl's preferences, which kubectl 1.35 introduced.
+"""Enforces the credential plugin policy in kubectl's preferences file (kuberc), introduced in kubectl 1.35.
 
 https://kubernetes.io/docs/reference/kubectl/kuberc/
 """
@@ -12,7 +12,7 @@ import os
 import shutil
 from typing import Any, Mapping, Optional
 
-from .kubeconfig_files import MalformedError, mapping_in
+from .kubeconfig_files import MalformedError, parse_yaml_mapping
 
 _MAX_BYTES = 1024 * 1024
 
@@ -20,7 +20,7 @@ _MAX_BYTES = 1024 * 1024
 def why_not_allowed(command: str) -> Optional[str]:
     """Return why the user's kuberc does not allow this credential plugin; None if it may run.
 
-    A kuberc that cannot be read allows none. kubectl ignores such a file in its default place, with a warning.
+    An unreadable kuberc forbids every plugin. kubectl differs: it ignores an unreadable default kuberc, with a warning.
     """
     named = os.environ.get("KUBERC")
     if named == "off" or os.environ.get("KUBECTL_KUBERC", "").lower() == "false":
@@ -30,7 +30,7 @@ def why_not_allowed(command: str) -> Optional[str]:
         return None
     try:
         with open(path, "rb") as file:
-            problem = _refusal(command, mapping_in(file.read(_MAX_BYTES + 1), _MAX_BYTES))
+            problem = _refusal(command, parse_yaml_mapping(file.read(_MAX_BYTES + 1), _MAX_BYTES))
     except OSError as error:
         problem = f"it cannot be read: {error.strerror}"
     except MalformedError as error:

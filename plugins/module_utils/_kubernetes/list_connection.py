@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The connection that a list is read over. The topologies of one process take turns on one for each API server.
+"""Shares one HTTP connection per API server among the list requests of all topologies in a process.
 
-HTTP/1.1 has one request at a time. So a list has the connection to itself, and its abort hits no other one. A list
-whose turn does not come soon opens another connection; one stays open when all are done.
+HTTP/1.1 allows one request at a time, so a list has exclusive use of the connection, and aborting it affects no other
+list. A list that would wait too long opens another connection. One connection stays open when all lists are done.
 """
 
 from __future__ import annotations
@@ -18,80 +18,84 @@ from typing import Any, Hashable, Iterator, Optional
 from .._io.sharing import shared
 from .abortable_connection import AbortableConnection
 from .auth import ApiConnection
-from .transport import pool_of
+from .transport import create_pool
 
-STALLED = 0.1
-"""Seconds without a change of turns after which nobody waits any more."""
-LONGEST_WAIT = 1.0
-"""The most seconds for which a list waits while others take their turns."""
+STALL_TIMEOUT = 0.1
+"""Waiting lists open their own connection if the shared connection has not changed hands for this many seconds."""
+MAX_WAIT = 1.0
+"""The maximum number of seconds that a list waits for the shared connection."""
 LIFETIME = 300.0
-"""Seconds after which a connection is not used again, so that the server's name and certificate are checked anew."""
+"""Seconds after which a connection is not reused, so that the server's name and certificate are checked again."""
 
 
 class ListConnection:
-    """One socket at a time, which is opened by the first request, and again if it was closed.
+    """A reusable connection for list requests. Its socket opens on the first request, and reopens if it was closed.
 
-    ``has_rested``: its last request was of an earlier list, so the other end may have dropped it since.
+    ``was_idle``: the connection was last used by an earlier list, so the server may have dropped it since.
 
-    :raises urllib3.exceptions.HTTPError: the host is none that can be connected to.
+    :raises urllib3.exceptions.HTTPError: the API server's URL is invalid.
     """
 
     def __init__(self, api: ApiConnection) -> None:
         self.abortable = AbortableConnection()
-        self.has_rested = False
-        self._made_at = time.monotonic()
-        self._manager = pool_of(api.configuration, api.tls)
+        self.was_idle = False
+        self._created_at = time.monotonic()
+        self._manager = create_pool(api.configuration, api.tls)
         self._pool = self._manager.connection_from_url(api.host)
-        self.abortable.guard(self._pool)
+        self.abortable.attach_to_pool(self._pool)
 
     @property
-    def is_old(self) -> bool:
-        return time.monotonic() - self._made_at >= LIFETIME
+    def is_expired(self) -> bool:
+        return time.monotonic() - self._created_at >= LIFETIME
 
     def used_by(self, api: ApiConnection) -> ApiConnection:
-        """``api`` over this connection. The token and all other headers stay its own."""
+        """Return a copy of ``api`` that sends its requests, with its own token and headers, over this connection."""
         return replace(api, pool=self._manager)
 
     def close(self) -> None:
-        self.abortable.abort()  # a page may be under way
+        self.abortable.abort()  # a request may be in progress
         self._pool.close()
         self.abortable.close()
 
 
 @dataclass
-class _Turns:
-    """Those at one API server. ``lists``: how many wait or read. ``changed_at``: a time of ``time.monotonic``."""
+class _ConnectionQueue:
+    """The queue of lists for one API server's shared connection.
 
-    given_back: threading.Condition
+    ``lists``: the number of lists that are waiting or reading. ``changed_at``: when the connection last changed hands,
+    on ``time.monotonic``.
+    """
+
+    released: threading.Condition
     free: Optional[ListConnection] = None
     lists: int = 0
     reading: int = 0
     changed_at: float = field(default_factory=time.monotonic)
 
-    def take(self) -> Optional[ListConnection]:
-        """:returns: None where the caller has to open one."""
+    def acquire(self) -> Optional[ListConnection]:
+        """Wait for the shared connection and return it; return None if the caller must open a new connection."""
         self.lists += 1
-        latest = time.monotonic() + LONGEST_WAIT
+        latest = time.monotonic() + MAX_WAIT
         while self.reading and not self.free:
-            left = min(latest, self.changed_at + STALLED) - time.monotonic()
+            left = min(latest, self.changed_at + STALL_TIMEOUT) - time.monotonic()
             if left <= 0:
                 break
-            self.given_back.wait(left)
+            self.released.wait(left)
         else:
             self.changed_at = time.monotonic()
         self.reading += 1
         taken, self.free = self.free, None
         return taken
 
-    def give_back(self, connection: Optional[ListConnection]) -> None:
-        """:param connection: None where it is of no more use."""
+    def release(self, connection: Optional[ListConnection]) -> None:
+        """Hand the connection to the next list. Pass None if the connection cannot be reused."""
         self.lists -= 1
         self.reading -= 1
         if connection:
             self.close()
             self.free, self.changed_at = connection, time.monotonic()
-            connection.has_rested = True
-        self.given_back.notify()
+            connection.was_idle = True
+        self.released.notify()
 
     def close(self) -> None:
         if self.free:
@@ -99,57 +103,59 @@ class _Turns:
         self.free = None
 
 
-class _Servers:
-    """The turns at all API servers."""
+class _ConnectionQueues:
+    """The connection queues of all API servers."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._turns: dict[Hashable, _Turns] = {}
+        self._queues: dict[Hashable, _ConnectionQueue] = {}
 
-    def take(self, route: Hashable) -> Optional[ListConnection]:
+    def acquire(self, route: Hashable) -> Optional[ListConnection]:
         with self._lock:
-            self._forget_old()
-            return self._turns.setdefault(route, _Turns(threading.Condition(self._lock))).take()
+            self._close_expired()
+            return self._queues.setdefault(route, _ConnectionQueue(threading.Condition(self._lock))).acquire()
 
-    def give_back(self, route: Hashable, connection: Optional[ListConnection]) -> None:
+    def release(self, route: Hashable, connection: Optional[ListConnection]) -> None:
         with self._lock:
-            self._turns[route].give_back(connection)
+            self._queues[route].release(connection)
 
     def close(self) -> None:
         with self._lock:
-            for turns in self._turns.values():
-                turns.close()
+            for queue in self._queues.values():
+                queue.close()
 
-    def _forget_old(self) -> None:
-        """Of all routes: nobody comes back to one whose certificate was renewed."""
-        for route, turns in list(self._turns.items()):
-            if turns.free and turns.free.is_old:
-                turns.close()
-            if not turns.free and not turns.lists:
-                del self._turns[route]
+    def _close_expired(self) -> None:
+        """Close expired connections on all routes: after a certificate renewal, the old route is never used again."""
+        for route, queue in list(self._queues.items()):
+            if queue.free and queue.free.is_expired:
+                queue.close()
+            if not queue.free and not queue.lists:
+                del self._queues[route]
 
 
 @contextmanager
 def list_connection(api: ApiConnection) -> Iterator[ListConnection]:
-    """A connection for the requests of one list. It is kept for the next list only within ``sharing``, and only if this
-    one succeeds: behind a load balancer, a new one may lead to a server that is well.
+    """Provide a connection for the requests of one list.
+
+    The connection is reused only within ``sharing``, and only if the list succeeds: behind a load balancer, a new
+    connection may reach a healthy server.
 
     :raises urllib3.exceptions.HTTPError: see :class:`ListConnection`.
     """
-    servers, route = shared(_Servers), _route_of(api)
-    connection = servers.take(route) if servers else None
+    servers, route = shared(_ConnectionQueues), _route_of(api)
+    connection = servers.acquire(route) if servers else None
     kept = None
     try:
         connection = connection or ListConnection(api)
         yield connection
-        kept = connection if servers and not connection.is_old else None
+        kept = connection if servers and not connection.is_expired else None
     finally:
         if connection and not kept:
             connection.close()
         if servers:
-            servers.give_back(route, kept)
+            servers.release(route, kept)
 
 
 def _route_of(api: ApiConnection) -> tuple[Any, ...]:
-    """All that holds for a whole connection: where it leads, who is trusted there, and which certificate signs in."""
+    """Return the key under which a connection may be shared: server, proxy, trusted CAs and client certificate."""
     return api.host, getattr(api.pool, "proxy", None), api.configuration.proxy, api.tls_identity

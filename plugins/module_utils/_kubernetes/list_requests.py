@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Requests to the API server: one list, page by page, each answer bounded in time and size.
+"""Lists Kubernetes objects page by page, with a time and size limit on each response.
 
-Pages are read as raw JSON: the kubernetes client's models are slow on thousands of objects, and refuse some fields.
+Pages are read as raw JSON: the kubernetes client's models are slow on thousands of objects, and reject some fields.
 
 https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
 """
@@ -24,9 +24,9 @@ from .._io.threads import in_a_thread, within
 from .._model.errors import ClusterError, DiscoveryError, OptionError
 from .auth import ApiConnection
 from .credential_plugin import forget_tokens
-from .diagnostics import about_break, about_path, about_tls, explanation, message_of, root_of
+from .diagnostics import disconnect_advice, http_error_advice, path_advice, root_cause, status_message, tls_advice
 from .list_connection import ListConnection, list_connection
-from .resources import RESOURCES, Resource, announced_token, page_of, without_bulk
+from .resources import RESOURCES, Resource, drop_unused_fields, page_of, peek_continue_token
 
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
@@ -37,16 +37,18 @@ _SECONDS = re.compile(r"[0-9]{1,9}")
 _CHUNK = 1024 * 1024
 _ERROR_BYTES = 64 * 1024
 _GONE = 410
-_LEAST_TIMEOUT = 0.1
-_SILENCE = 0.2
-"""The share of the time-out after which a connection that has rested counts as dropped."""
+_MIN_TIMEOUT = 0.1
+_IDLE_TIMEOUT_FRACTION = 0.2
+"""The fraction of the timeout after which a reused connection that sends no response is considered dropped."""
 
 T = TypeVar("T")
 
 
 class ApiError(DiscoveryError):
-    """One request got no usable answer. ``status`` is None where there was no HTTP answer at all; ``delay`` is how many
-    seconds the server asks to wait."""
+    """A request to the API server failed.
+
+    ``status`` is the HTTP status, or None if there was no response. ``delay`` is the Retry-After value in seconds.
+    """
 
     def __init__(self, problem: str, status: Optional[int] = None, delay: float = 0.0) -> None:
         super().__init__(problem)
@@ -54,14 +56,14 @@ class ApiError(DiscoveryError):
         self.delay = delay
 
     @property
-    def concerns_all(self) -> bool:
+    def affects_all_namespaces(self) -> bool:
         """Whether a request for another namespace would fail in the same way."""
         return self.status in (None, 401, 429)
 
 
 @dataclass(frozen=True)
 class ListRequest:
-    """One list request. ``timeout`` (seconds) is for each page, from the name look-up to the last byte."""
+    """The parameters of a list request. ``timeout`` is in seconds per page, from DNS lookup to the last byte."""
 
     lookup: str
     namespace: str
@@ -82,7 +84,7 @@ class ListRequest:
         return self._path({"limit": str(self.page_size)}, continue_token)
 
     def watch_path(self, version: str, seconds: int) -> str:
-        """The path of a watch for changes after ``version``, for so many seconds."""
+        """Return the URL path of a watch that starts after resource version ``version`` and lasts ``seconds``."""
         query = {"watch": "true", "allowWatchBookmarks": "true"}
         return self._path({**query, "resourceVersion": version, "timeoutSeconds": str(seconds)})
 
@@ -109,16 +111,20 @@ def list_all(
     take: Callable[[list[Any]], T],
     pages: Optional[int] = None,
 ) -> list[T]:
-    """Read a list to its end.
+    """Read all pages of a list, and return the result of ``take`` for each page.
 
-    :param config: has the selectors as the user gave them, for the error about a bad one.
-    :param take: turns the items of one page into what is kept, so that at most one decoded page is in memory.
-    :param pages: the most pages to read, where a part of the list is enough.
+    :param config: supplies the user's selectors for the error message about an invalid selector.
+    :param take: reduces the items of one page to the data to keep, so that only one decoded page is in memory.
+    :param pages: the maximum number of pages to read, if part of the list is enough.
     :raises ApiError: any page failed.
     :raises OptionError: the API server refuses a selector.
     """
-    with translated_errors(connection, listing.what(), listing.timeout), list_connection(connection) as over:
-        return _read_pages(connection, config, listing, take, partial(_get, connection, listing, over), pages)
+    with translated_errors(connection, listing.what(), listing.timeout), list_connection(
+        connection
+    ) as shared_connection:
+        return _read_pages(
+            connection, config, listing, take, partial(_get, connection, listing, shared_connection), pages
+        )
 
 
 def _read_pages(
@@ -131,46 +137,50 @@ def _read_pages(
 ) -> list[T]:
     budget = MAX_BYTES
     for _restart in range(MAX_RESTARTS + 1):
-        taken: list[T] = []
+        results: list[T] = []
         token = ""
-        coming: Optional[Future[ApiAnswer]] = None
+        next_page: Optional[Future[ApiAnswer]] = None
         for page in range(1, MAX_PAGES + 1):
-            answer = coming.result() if coming else get(listing.path(token), budget)
+            answer = next_page.result() if next_page else get(listing.path(token), budget)
             if answer.status == _GONE and token:
                 break
             if answer.status != 200:
-                raise refusal(connection, config, listing, answer)
+                raise error_for_response(connection, config, listing, answer)
             budget -= len(answer.body)
-            # The server takes as long to write the next page as this one takes to decode.
-            announced = "" if page in (pages, MAX_PAGES) else announced_token(answer.body)
-            coming = in_a_thread(partial(get, listing.path(announced), budget)) if announced else None
+            # Prefetch the next page: the server needs as long to produce it as this page needs to be decoded.
+            peeked_token = "" if page in (pages, MAX_PAGES) else peek_continue_token(answer.body)
+            next_page = in_a_thread(partial(get, listing.path(peeked_token), budget)) if peeked_token else None
             items, token = read_page(listing, answer, page_of)
-            if coming and token != announced:
-                raise ApiError(f"{listing.what()}: a page has two continue tokens; is config.host a proxy?", 200)
-            taken.append(take(items))
-            del answer, items  # else they stay while the next page is read
+            if next_page and token != peeked_token:
+                raise ApiError(
+                    f"{listing.what()}: a page has two continue tokens; check whether config.host is a proxy", 200
+                )
+            results.append(take(items))
+            del answer, items  # free them before the next page is read
             if not token or page == pages:
-                return taken
+                return results
         else:
-            raise ApiError(f"{listing.what()}: more than {MAX_PAGES} pages; raise config.page_size", 200)
+            raise ApiError(f"{listing.what()}: more than {MAX_PAGES} pages; increase config.page_size", 200)
     raise ApiError(
-        f"{listing.what()}: {MAX_RESTARTS + 1} times in a row the list expired before it was read to its end (410 "
-        "Gone); raise config.page_size",
+        f"{listing.what()}: the list expired {MAX_RESTARTS + 1} times in a row before its last page was read (410 "
+        "Gone); increase config.page_size",
         _GONE,
     )
 
 
-def _get(connection: ApiConnection, listing: ListRequest, over: ListConnection, path: str, budget: int) -> ApiAnswer:
-    """Request one page. Like client-go, retry if the server asks for it, as long as the timeout allows."""
+def _get(
+    connection: ApiConnection, listing: ListRequest, shared_connection: ListConnection, path: str, budget: int
+) -> ApiAnswer:
+    """Request one page. Like client-go, honour ``Retry-After``, as long as the timeout allows."""
     deadline = time.monotonic() + listing.timeout
-    answer = _get_once(connection, listing, over, path, budget)
+    answer = _get_once(connection, listing, shared_connection, path, budget)
     for _retry in range(MAX_RETRIES):
         delay = retry_delay(answer.status, answer.headers)
         if delay is None or time.monotonic() + delay >= deadline:
             break
         time.sleep(delay)
-        left = max(deadline - time.monotonic(), _LEAST_TIMEOUT)
-        answer = _get_once(connection, replace(listing, timeout=left), over, path, budget)
+        left = max(deadline - time.monotonic(), _MIN_TIMEOUT)
+        answer = _get_once(connection, replace(listing, timeout=left), shared_connection, path, budget)
     return answer
 
 
@@ -188,33 +198,40 @@ def retry_delay(status: int, headers: Mapping[str, str]) -> Optional[float]:
 
 
 def _get_once(
-    connection: ApiConnection, listing: ListRequest, over: ListConnection, path: str, budget: int
+    connection: ApiConnection, listing: ListRequest, shared_connection: ListConnection, path: str, budget: int
 ) -> ApiAnswer:
     import urllib3
 
     deadline = time.monotonic() + listing.timeout
 
-    def request(silence: float = listing.timeout) -> ApiAnswer:
-        with send(over.used_by(connection), path, urllib3.Timeout(total=listing.timeout, read=silence)) as response:
+    def request(read_timeout: float = listing.timeout) -> ApiAnswer:
+        with send(
+            shared_connection.used_by(connection), path, urllib3.Timeout(total=listing.timeout, read=read_timeout)
+        ) as response:
             return read_answer(listing, response, budget, deadline)
 
     def retry_if_dropped() -> ApiAnswer:
-        """A server may close a connection at rest (RFC 9112 section 9.5); a failover does so silently."""
-        over.has_rested = False
+        """Send the request, and retry once if the idle connection was dropped.
+
+        A server may close an idle connection (RFC 9112 section 9.5), and a failover drops it without notice.
+        """
+        shared_connection.was_idle = False
         try:
-            return request(listing.timeout * _SILENCE)
+            return request(listing.timeout * _IDLE_TIMEOUT_FRACTION)
         except urllib3.exceptions.HTTPError:
             if time.monotonic() >= deadline:
                 raise
         return request()
 
-    return within(listing.timeout, retry_if_dropped if over.has_rested else request, over.abortable.abort)
+    return within(
+        listing.timeout, retry_if_dropped if shared_connection.was_idle else request, shared_connection.abortable.abort
+    )
 
 
 def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
-    """
+    """Send a GET request to the API server, and return the response with its body unread.
+
     :param timeout: a ``urllib3.Timeout``.
-    :returns: the response; its body has not been read yet.
     """
     response = connection.pool.request(
         "GET",
@@ -231,49 +248,49 @@ def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
 
 
 def read_answer(listing: ListRequest, response: Any, budget: int, deadline: float) -> ApiAnswer:
-    """
-    :param budget: the most bytes that the body of a list may have.
+    """Read the body of a response, within a size limit and a deadline.
+
+    :param budget: the maximum size of a successful response's body, in bytes.
     :param deadline: a time of ``time.monotonic``.
-    :raises ApiError: the body is larger.
+    :raises ApiError: the body exceeds the limit.
     :raises TimeoutError: the deadline passed.
     """
     limit = budget if response.status == 200 else _ERROR_BYTES
     body = _body(response, limit, deadline)
     if len(body) > limit and response.status == 200:
         raise ApiError(
-            f"{listing.what()}: the answer is larger than {MAX_BYTES >> 20} MiB; narrow config.selector", 200
+            f"{listing.what()}: the response is larger than {MAX_BYTES >> 20} MiB; narrow config.selector", 200
         )
     return ApiAnswer(response.status, body, response.headers)
 
 
 @contextlib.contextmanager
 def translated_errors(connection: ApiConnection, what: str, timeout: float) -> Iterator[None]:
-    """Translate every error of urllib3 into ours.
+    """Convert urllib3 errors and timeouts into an ApiError that includes advice.
 
-    :param what: what is requested here, for messages.
-    :raises ApiError: there was no complete answer.
+    :param what: describes the request in messages.
     """
     import urllib3
 
     try:
         yield
     except urllib3.exceptions.NewConnectionError as error:
-        raise ApiError(f"{what}: {connection.host}: {root_of(error)}; check config.host") from None
+        raise ApiError(f"{what}: {connection.host}: {root_cause(error)}; check config.host") from None
     except (TimeoutError, urllib3.exceptions.TimeoutError):
         raise ApiError(
-            f"{what}: {connection.host} gave no complete answer within {round(timeout, 1):g} s (config.timeout)"
+            f"{what}: {connection.host} sent no complete response within {round(timeout, 1):g} s (config.timeout)"
         ) from None
     except urllib3.exceptions.SSLError as error:
-        advice = about_tls(connection, root_of(error))
-        raise ApiError(f"{what}: TLS with {connection.host} failed: {root_of(error)}; {advice}") from None
+        advice = tls_advice(connection, root_cause(error))
+        raise ApiError(f"{what}: TLS with {connection.host} failed: {root_cause(error)}; {advice}") from None
     except urllib3.exceptions.ProxyError as error:
         raise ApiError(
-            f"{what}: the proxy on the way to {connection.host}: {root_of(error)}; check HTTPS_PROXY and NO_PROXY (or "
+            f"{what}: the proxy for {connection.host} failed: {root_cause(error)}; check HTTPS_PROXY and NO_PROXY (or "
             "the kubeconfig's proxy-url)"
         ) from None
     except urllib3.exceptions.HTTPError as error:
-        advice = about_break(connection, root_of(error))
-        raise ApiError(f"{what}: {connection.host} broke off: {root_of(error)}{advice}") from None
+        advice = disconnect_advice(connection, root_cause(error))
+        raise ApiError(f"{what}: {connection.host}: connection lost: {root_cause(error)}{advice}") from None
 
 
 def _body(response: Any, limit: int, deadline: float) -> bytes:
@@ -282,7 +299,7 @@ def _body(response: Any, limit: int, deadline: float) -> bytes:
     while size <= limit:
         if time.monotonic() > deadline:
             raise TimeoutError
-        # Compression was not asked for. Without decompressing, the limit holds for what is read.
+        # Compression was not requested. Not decompressing keeps the size limit effective.
         chunk = response.read(min(_CHUNK, limit + 1 - size), decode_content=False)
         if not chunk:
             break
@@ -292,36 +309,34 @@ def _body(response: Any, limit: int, deadline: float) -> bytes:
 
 
 def read_page(listing: ListRequest, answer: ApiAnswer, read: Callable[[Any, Resource], T]) -> T:
-    """
-    :param read: parses the payload; it raises DiscoveryError where that is not possible.
-    :raises ApiError: the answer is not a page of this list.
+    """Decode the JSON of one page and parse it with ``read``.
+
+    :param read: parses the payload, and raises DiscoveryError if it is invalid.
+    :raises ApiError: the response is not a page of this list.
     """
     try:
-        return read(json.loads(answer.body, object_hook=without_bulk), listing.resource)
+        return read(json.loads(answer.body, object_hook=drop_unused_fields), listing.resource)
     except DiscoveryError as error:
         raise ApiError(f"{listing.what()}: {error}", 200) from None
     except (ValueError, RecursionError):
         content = answer.headers.get("Content-Type") or "no content type"
         raise ApiError(
-            f"{listing.what()}: the answer is not JSON ({content[:80]!r}, {len(answer.body)} bytes); is config.host "
-            "the API server, and not a proxy?",
+            f"{listing.what()}: the response is not JSON ({content[:80]!r}, {len(answer.body)} bytes); check that "
+            "config.host is the API server and not a proxy",
             200,
         ) from None
 
 
-def refusal(
+def error_for_response(
     connection: ApiConnection,
     config: Mapping[str, Any],
     listing: ListRequest,
     answer: ApiAnswer,
     verb: str = "list",
 ) -> ClusterError:
-    """
-    :param answer: its status is not 200.
-    :returns: an ApiError, or a OptionError about a selector.
-    """
-    message = message_of(connection, answer.body, answer.headers)
-    explained = explanation(connection, answer.status, answer.body)
+    """Build the error for a response other than 200: OptionError for an invalid selector, otherwise ApiError."""
+    message = status_message(connection, answer.body, answer.headers)
+    explained = http_error_advice(connection, answer.status, answer.body)
     selectors = [option for option in ("selector", "field_selector") if config[option]]
     if answer.status == 400 and selectors and not explained:
         option = selectors[-1] if "field" in message else selectors[0]
@@ -335,11 +350,11 @@ def _advice(connection: ApiConnection, listing: ListRequest, answer: ApiAnswer, 
     resource, status = listing.resource, answer.status
     if status == 403:
         return (
-            f"; its RBAC must allow the verb {verb!r} on {resource.plural!r} of apiGroup {resource.group!r} in "
+            f"; RBAC must allow the verb {verb!r} on {resource.plural!r} of apiGroup {resource.group!r} in "
             f"namespace {listing.namespace!r}"
         )
     if status == 404:
-        return f"; does this server have {resource.prefix}, and {about_path(connection)}"
+        return f"; check that the server provides {resource.prefix}, and {path_advice(connection)}"
     if status == 429:
         after = answer.headers.get("Retry-After")
         return "; the server is overloaded" + (f" and asks to wait {after[:20]} s" if after else "")

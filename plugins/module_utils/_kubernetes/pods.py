@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finding the pod that a node runs in, for nodes that discovery does not list."""
+"""Finds the pod that a node runs in, for nodes that discovery does not list."""
 
 from __future__ import annotations
 
@@ -31,45 +31,46 @@ class Pod:
 
 
 @dataclass(frozen=True)
-class Trace:
-    """What the name of a node reveals about its pod: the pod's name or its address, and perhaps its namespace."""
+class PodClue:
+    """The clues to a pod in a node's name: the pod's name or IP address, and sometimes its namespace."""
 
     ip: Optional[str] = None
     pod_name: Optional[str] = None
     namespace: Optional[str] = None
 
     def within(self, namespaces: list[str]) -> list[str]:
-        """Those of the topology's namespaces in which the pod can be."""
+        """Return the given namespaces in which the pod could be."""
         return [namespace for namespace in namespaces if self.namespace in (None, namespace)]
 
 
 def is_pod_name(name: Any) -> bool:
-    """Whether it may be put into the path of a request."""
+    """Return True for a valid pod name, which is safe to put in a URL path."""
     return isinstance(name, str) and len(name) <= 253 and _POD_NAME.fullmatch(name) is not None
 
 
-def trace_of(host: str, mode: str, cluster_domain: str) -> Optional[Trace]:
-    """
+def trace_of(host: str, mode: str, cluster_domain: str) -> Optional[PodClue]:
+    """Extract the pod's name or IP address from a node's host name; return None if the name does not fit ``mode``.
+
     :param host: the part of a node's name after the ``@``; untrusted.
-    :param mode: how strategy ``kubernetes`` names nodes.
-    :returns: None where the strategy would not name a node so.
+    :param mode: the naming mode of strategy ``kubernetes``.
     """
     if mode == "ip":
         ip = canonical(host)
-        return Trace(ip) if ip else None
+        return PodClue(ip) if ip else None
     domain = re.escape(cluster_domain)
     if mode == "dns":
         match = re.fullmatch(rf"([0-9A-Fa-f-]{{2,45}})\.({LABEL})\.pod\.{domain}", host)
         ip = match and (canonical(match[1].replace("-", ".")) or canonical(match[1].replace("-", ":")))
-        return Trace(ip, namespace=match[2]) if match and ip else None
-    # Only pods of a StatefulSet have such names by default, and their host name is the pod's name.
+        return PodClue(ip, namespace=match[2]) if match and ip else None
+    # By default only StatefulSet pods have such names, and their host name is the pod's name.
     match = re.fullmatch(rf"({LABEL})\.{LABEL}\.({LABEL})\.svc\.{domain}", host)
-    return Trace(pod_name=match[1], namespace=match[2]) if match else None
+    return PodClue(pod_name=match[1], namespace=match[2]) if match else None
 
 
 def pod_with(connection: ApiConnection, ip: str, namespaces: list[str], timeout: float) -> Optional[Pod]:
-    """The pod that has this address and has not ended. Pods with the same address, such as those on their host's
-    network, share that network, so any of them will do.
+    """Find a pod that has this IP address and has not finished.
+
+    Pods with the same address, such as host-network pods, share one network, so any of them can forward a port.
 
     :param timeout: seconds for each page of each list.
     :raises DiscoveryError: a list could not be read.
@@ -88,5 +89,5 @@ def _names_of_running(pods: list[Any]) -> list[str]:
     except (AttributeError, KeyError, TypeError):
         running = [None]
     if not all(map(is_pod_name, running)):
-        raise DiscoveryError("the API server lists a pod that is malformed")
+        raise DiscoveryError("the API server returned a malformed pod")
     return running

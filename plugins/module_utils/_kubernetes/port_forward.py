@@ -31,16 +31,16 @@ from .._io.threads import to_thread
 from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
 from .auth import USER_AGENT, ApiConnection, connect
 from .credential_plugin import forget_tokens
-from .diagnostics import about_tls, explanation, message_of, says_gone
+from .diagnostics import http_error_advice, is_pod_not_found, status_message, tls_advice
 from .pods import Pod
 
 if TYPE_CHECKING:
     from websockets.asyncio.client import ClientConnection
     from websockets.asyncio.client import connect as Connect
 
-CLOSING = 1.0
+CLOSE_TIMEOUT = 1.0
 """Seconds for the peer's closing handshake of a WebSocket."""
-NOT_READY = "the credentials and the address of the API server could not be obtained in time"
+NOT_READY = "timed out getting the credentials and the address of the API server"
 _MAX_MESSAGE = 1 << 20
 
 # The websockets library logs the headers, and one of them is the token. This logger discards everything.
@@ -50,10 +50,10 @@ _silent_logger.setLevel(logging.CRITICAL + 1)
 
 
 def require_library() -> None:
-    """:raises MissingLibraryError: this Python cannot open a WebSocket."""
+    """Raise MissingLibraryError unless websockets 15 or newer is installed."""
     try:
         from websockets.asyncio import client
-        from websockets.exceptions import ProxyError  # new in 15, and so is what else is needed
+        from websockets.exceptions import ProxyError  # new in 15, like the other features used here
     except ImportError:
         raise MissingLibraryError("websockets>=15", traceback.format_exc()) from None
     del client, ProxyError
@@ -69,14 +69,15 @@ class ApiServer:
 
     @classmethod
     async def open(cls, config: Mapping[str, Any], deadline: float) -> ApiServer:
-        """
-        :param config: that of strategy ``kubernetes``.
-        :param deadline: a time of the running loop.
+        """Load the credentials and resolve the API server's address.
+
+        :param config: the options of strategy ``kubernetes``.
+        :param deadline: a time on the event loop's clock.
         :raises PortForwardError: there are no credentials, or the API server's name has no address.
         """
         connecting = to_thread(lambda: connect(config))
         try:
-            connection = await asyncio.wait_for(connecting, _left(deadline))
+            connection = await asyncio.wait_for(connecting, _time_left(deadline))
         except asyncio.TimeoutError:
             raise PortForwardError(NOT_READY) from None
         except ClusterError as error:
@@ -86,37 +87,40 @@ class ApiServer:
         return cls(connection, proxy, [] if proxy else await addresses_of(host, deadline, _unresolved))
 
     async def websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
-        """Start the port-forward of one port; nothing has been read from it yet.
+        """Open the WebSocket that forwards one port of a pod. Nothing is read from it yet.
 
-        :param deadline: a time of the running loop.
-        :raises PortForwardError: the API server cannot be reached, or refuses it.
+        :param deadline: a time on the event loop's clock.
+        :raises PortForwardError: the API server is unreachable, or rejects the port-forward.
         """
         from websockets.exceptions import InvalidHandshake, InvalidProxy, InvalidStatus
 
         host, is_gone = self.connection.host, False
         try:
-            return await asyncio.wait_for(self._connected(pod, port, deadline), _left(deadline))
+            return await asyncio.wait_for(self._connect(pod, port, deadline), _time_left(deadline))
         except (asyncio.TimeoutError, DeadlinePassed):
-            problem = f"{host} did not open it in time"
+            problem = f"{host} did not respond in time"
         except InvalidStatus as error:
             if error.response.status_code == 401:
                 forget_tokens(self.connection.secrets)
             problem = self._refusal(pod, error.response)
-            is_gone = says_gone(bytes(error.response.body or b""), pod.name)
+            is_gone = is_pod_not_found(bytes(error.response.body or b""), pod.name)
         except ssl.SSLError as error:
-            problem = f"TLS with {host} failed: {error}; {about_tls(self.connection, error)}"
+            problem = f"TLS with {host} failed: {error}; {tls_advice(self.connection, error)}"
         except OSError as error:
             way = "the proxy" if self.proxy else host
-            problem = f"{way} takes no connection: {error.strerror or type(error).__name__}; check config.host"
+            problem = f"{way} is unreachable: {error.strerror or type(error).__name__}; check config.host"
         except InvalidHandshake as error:
-            problem = f"{host} opens no WebSocket ({one_line(str(error))}); is it the API server, and not a proxy?"
+            problem = (
+                f"{host} rejected the WebSocket handshake ({one_line(str(error))}); check that it is the API server"
+                " and not a proxy"
+            )
         except ImportError:
             problem = "a SOCKS proxy requires the Python library python-socks[asyncio], which is missing"
         except InvalidProxy:
-            problem = "the proxy of the kubeconfig or the environment is not one that a WebSocket can go through"
+            problem = "the proxy set in the kubeconfig or the environment cannot be used for WebSockets"
         raise PortForwardError(f"port-forward to {pod}: {problem}", hopeless=is_gone)
 
-    async def _connected(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
+    async def _connect(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         from websockets.typing import Subprotocol
 
         path = f"/api/v1/namespaces/{pod.namespace}/pods/{pod.name}/portforward?ports={port}"
@@ -132,17 +136,17 @@ class ApiServer:
             compression=None,
             additional_headers=[header for header in headers if header[0] not in ("Accept", "User-Agent")],
             user_agent_header=USER_AGENT,
-            open_timeout=None,  # the deadline is ours
-            ping_interval=None,  # a node's own ticks keep it alive
-            close_timeout=CLOSING,
+            open_timeout=None,  # the caller enforces the deadline
+            ping_interval=None,  # Erlang distribution ticks keep the connection alive
+            close_timeout=CLOSE_TIMEOUT,
             max_size=_MAX_MESSAGE,
             logger=_silent_logger,
             **options,
         )
 
     async def _socket(self, deadline: float) -> socket.socket:
-        place = urlsplit(self.connection.host)
-        port = place.port or (443 if self.connection.tls else 80)
+        url = urlsplit(self.connection.host)
+        port = url.port or (443 if self.connection.tls else 80)
         failure: Exception = OSError("it has no address")
         for address, address_deadline in shared_out(self.addresses, deadline):
             try:
@@ -155,16 +159,16 @@ class ApiServer:
         status = response.status_code
         problem = f"{self.connection.host} answered {status}: "
         body = bytes(response.body or b"")
-        problem += message_of(self.connection, body, response.headers)
-        if explained := explanation(self.connection, status, body):
+        problem += status_message(self.connection, body, response.headers)
+        if explained := http_error_advice(self.connection, status, body):
             return f"{problem}; {explained}"
         if status == 403:
             return (
-                f"{problem}; its RBAC must allow the verbs 'get' and 'create' on 'pods/portforward' of apiGroup '' in "
+                f"{problem}; RBAC must allow the verbs 'get' and 'create' on 'pods/portforward' of apiGroup '' in "
                 f"namespace {pod.namespace!r}"
             )
         if status == 404:
-            return f"{problem}; is the pod gone?"
+            return f"{problem}; the pod may have been deleted"
         return problem
 
 
@@ -181,17 +185,17 @@ def _connector() -> type[Connect]:
 
 
 def _proxy(connection: ApiConnection) -> Optional[str]:
-    """The client's proxy; None where NO_PROXY exempts this host."""
+    """Return the proxy URL for the API server, or None if there is none or NO_PROXY exempts the host."""
     pool = connection.pool
     used = getattr(pool, "proxy", None) or getattr(pool, "proxy_url", None)
     return connection.configuration.proxy if used else None
 
 
 def _unresolved(problem: str) -> PortForwardError:
-    return PortForwardError(f"the API server cannot be found: {problem}; check config.host")
+    return PortForwardError(f"cannot resolve the API server's address: {problem}; check config.host")
 
 
-def _left(deadline: float) -> float:
+def _time_left(deadline: float) -> float:
     return max(0.0, deadline - asyncio.get_running_loop().time())
 
 
@@ -201,9 +205,9 @@ _REFUSED = "Connection refused"
 
 
 class PortForward:
-    """One forwarded port. Closing ``socket``, the near end, closes all of it.
+    """A forwarded pod port, exposed as a local socket. Closing ``socket`` closes the whole port-forward.
 
-    ``problem`` is the error that the far side reported; it is set before the socket is at its end.
+    ``problem`` is the error that the kubelet reported. It is set before the socket reaches EOF.
     """
 
     def __init__(self, websocket: ClientConnection, port: int) -> None:
@@ -219,48 +223,49 @@ class PortForward:
 
     @classmethod
     async def open(cls, server: ApiServer, pod: Pod, port: int, deadline: float) -> PortForward:
-        """
-        :param deadline: a time of the running loop.
-        :raises PortForwardError: it cannot be opened. That nothing listens on the port shows later, in ``problem``.
+        """Open a port-forward to one port of a pod.
+
+        :param deadline: a time on the event loop's clock.
+        :raises PortForwardError: the port-forward cannot be opened. A closed port is reported later, in ``problem``.
         """
         websocket = await server.websocket(pod, port, deadline)
         try:
-            await asyncio.wait_for(_greeting(websocket, port), _left(deadline))
+            await asyncio.wait_for(_read_port_headers(websocket, port), _time_left(deadline))
             return cls(websocket, port)
         except BaseException as error:
             websocket.transport.abort()
             what, host = f"port-forward to {pod}", server.connection.host
             if isinstance(error, asyncio.TimeoutError):
-                raise PortForwardError(f"{what}: {host} opened it and then said nothing in time") from None
-            if isinstance(error, _NoPortForward):
+                raise PortForwardError(f"{what}: {host} opened the WebSocket but sent no data in time") from None
+            if isinstance(error, _NotAPortForward):
                 raise PortForwardError(
-                    f"{what}: what {host} opened is not a port-forward; is a proxy between?"
+                    f"{what}: {host} opened a WebSocket that is not a port-forward; check for a proxy in between"
                 ) from None
             raise
 
     def close(self) -> None:
-        """Start to close it; ``task`` ends when it is closed. Safe to call twice."""
+        """Start closing the port-forward; ``task`` finishes once it is closed. Safe to call twice."""
         if not self._closed.done():
             self._closed.set_result(None)
 
     async def _run(self) -> None:
-        ways = [asyncio.ensure_future(way) for way in (self._up(), self._down())]
+        pumps = [asyncio.ensure_future(way) for way in (self._copy_to_pod(), self._copy_from_pod())]
         try:
-            await asyncio.wait([*ways, self._closed], return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait([*pumps, self._closed], return_when=asyncio.FIRST_COMPLETED)
         finally:
-            for way in ways:
+            for way in pumps:
                 way.cancel()
-            await asyncio.wait(ways)
+            await asyncio.wait(pumps)
             self._inner.close()
             try:
-                # Its own time-out does not count while something is still unsent.
-                await asyncio.wait_for(self._websocket.close(), CLOSING)
+                # The WebSocket's own close timeout does not apply while data is still unsent.
+                await asyncio.wait_for(self._websocket.close(), CLOSE_TIMEOUT)
             except asyncio.TimeoutError:
                 pass
             finally:
                 self._websocket.transport.abort()
 
-    async def _up(self) -> None:
+    async def _copy_to_pod(self) -> None:
         from websockets.exceptions import ConnectionClosed
 
         loop = asyncio.get_running_loop()
@@ -271,7 +276,7 @@ class PortForward:
                     break
                 await self._websocket.send(_DATA + data)
 
-    async def _down(self) -> None:
+    async def _copy_from_pod(self) -> None:
         from websockets.exceptions import ConnectionClosed
 
         loop = asyncio.get_running_loop()
@@ -279,10 +284,10 @@ class PortForward:
             while True:
                 message = await self._websocket.recv()
                 if not isinstance(message, bytes) or message[:1] not in (_DATA, _ERROR):
-                    self.problem = "the port-forward broke its protocol"
+                    self.problem = "the port-forward sent an invalid message"
                     break
                 if message[:1] == _ERROR:
-                    self.problem = _problem(message[1:])
+                    self.problem = _kubelet_error(message[1:])
                     break
                 await loop.sock_sendall(self._inner, message[1:])
 
@@ -299,24 +304,26 @@ class _Socket(socket.socket):
         self._on_close()
 
 
-class _NoPortForward(Exception):
+class _NotAPortForward(Exception):
     pass
 
 
-async def _greeting(websocket: ClientConnection, port: int) -> None:
+async def _read_port_headers(websocket: ClientConnection, port: int) -> None:
     from websockets.exceptions import ConnectionClosed
 
     for channel in (_DATA, _ERROR):
         try:
             message = await websocket.recv()
         except ConnectionClosed:
-            raise _NoPortForward from None
+            raise _NotAPortForward from None
         if message != channel + port.to_bytes(2, "little"):
-            raise _NoPortForward
+            raise _NotAPortForward
 
 
-def _problem(message: bytes) -> str:
-    """The error in our words where it is a refused port, the one that users meet. Container runtimes word it in their
-    own ways, and with paths of their host."""
+def _kubelet_error(message: bytes) -> str:
+    """Return the text of a kubelet's error, reduced to "Connection refused" for a closed port.
+
+    That is the most common error, and each container runtime words it differently and adds paths on its host.
+    """
     text = one_line(message.decode(errors="replace"))
     return _REFUSED if _REFUSED.lower() in text.lower() else text or "no reason given"

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One watch for what many topologies of one process select from one namespace by the same labels.
+"""Shares one watch among topologies that select by the same label keys in the same namespace.
 
-A hundred watches are a hundred connections and as much work for the API server, which looks at each change for each of
-them. A shared one selects all values that each label has in the topologies, and tells each topology only of what has
-all of its own. What goes from one of these values to another is told to the latter alone; the former sees it at its
-interval.
+A hundred watches need a hundred connections, and the API server evaluates every change for each of them. A shared watch
+selects every value that any topology uses for each label, and notifies a topology only of objects that match all of
+that topology's labels. If an object's label changes from one watched value to another, only the topology with the new
+value is notified. The other topology sees the change at its next poll.
 """
 
 from __future__ import annotations
@@ -23,35 +23,35 @@ from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, Op
 from urllib.parse import quote
 
 from .._model.errors import ClusterError
-from .auth import way_to
+from .auth import connection_key
 from .list_requests import ListRequest
-from .watch import Callback, Listener, Values, Watch, until_one_fails
+from .watch import Callback, ErrorListener, LabelValues, Watch, until_one_fails
 
-_GATHERING = 0.5
-"""Seconds for further topologies to come, before a watch begins with all of them."""
-_TOPOLOGIES = 50
-"""The most in one request."""
-_LENGTH = 7000
-"""The most characters of a selector in an address, which has to be shorter than what proxies take, mostly 8 KiB."""
+_SUBSCRIBE_DELAY = 0.5
+"""Seconds to wait for more topologies to subscribe before a shared watch starts."""
+_MAX_TOPOLOGIES = 50
+"""The maximum number of topologies in one watch request."""
+_MAX_SELECTOR_LENGTH = 7000
+"""The maximum length of a URL-encoded selector. Most proxies limit a URL to 8 KiB."""
 _NAME = "[A-Za-z0-9](?:[A-Za-z0-9_.-]{,61}[A-Za-z0-9])?"
-"""What the API server would refuse must not be in a request of others."""
+"""A valid label name or value. An invalid selector must not be shared: it would fail other topologies' watches."""
 _LABEL = re.compile(rf"((?:[A-Za-z0-9.-]+/)?{_NAME})==?({_NAME})")
 
 
-class _Follower(NamedTuple):
-    """One topology. Its functions may be called from any thread."""
+class _Subscriber(NamedTuple):
+    """A topology that subscribes to a shared watch. Its callbacks may be called from any thread."""
 
-    values: Values
+    values: LabelValues
     changed: Callback
-    begins: Callable[[str, ClusterError], None]
-    ends: Callable[[str], None]
+    report_error: Callable[[str, ClusterError], None]
+    report_working: Callable[[str], None]
     failed: Callable[[Exception], None]
 
 
 class _SharedWatch:
-    """The watch of some labels in one namespace. All of it but :meth:`follow` runs in ``loop``.
+    """A shared watch on a set of label keys in one namespace. All methods except :meth:`subscribe` run in ``loop``.
 
-    :param listing: its selector does not count.
+    :param listing: the list to watch; its label selector is ignored.
     """
 
     def __init__(
@@ -61,15 +61,15 @@ class _SharedWatch:
         self._config = {**config, "selector": None}
         self._listing = listing
         self._labels = labels
-        self._followers: list[_Follower] = []
-        self._watched: frozenset[Values] = frozenset()
+        self._subscribers: list[_Subscriber] = []
+        self._watched: frozenset[LabelValues] = frozenset()
         self._watching: Optional[asyncio.Task[None]] = None
 
-    async def follow(self, values: Values, changed: Callback, troubles: Listener) -> None:
-        """Watch until cancelled, in a loop of the caller's own, in which all is told.
+    async def subscribe(self, values: LabelValues, changed: Callback, reporter: ErrorListener) -> None:
+        """Subscribe to the watch until cancelled. The callbacks run in the caller's event loop.
 
-        :raises ClusterError: another attempt would be pointless.
-        :raises Exception: the watch broke, such as for want of a thread.
+        :raises ClusterError: the watch failed, and retrying would not help.
+        :raises Exception: the watch failed unexpectedly, for example because no thread could be started.
         """
         loop = asyncio.get_running_loop()
         failed: asyncio.Future[None] = loop.create_future()
@@ -78,25 +78,31 @@ class _SharedWatch:
             if not failed.done():
                 failed.set_exception(error)
 
-        here = partial(_soon, loop)
-        follower = _Follower(values, here(changed), here(troubles.begins), here(troubles.ends), here(fail))
-        self._loop.call_soon_threadsafe(self._join, follower)
+        on_caller_loop = partial(_on_loop, loop)
+        subscriber = _Subscriber(
+            values,
+            on_caller_loop(changed),
+            on_caller_loop(reporter.report_error),
+            on_caller_loop(reporter.report_working),
+            on_caller_loop(fail),
+        )
+        self._loop.call_soon_threadsafe(self._join, subscriber)
         try:
             await failed
         finally:
-            self._loop.call_soon_threadsafe(self._leave, follower)
+            self._loop.call_soon_threadsafe(self._leave, subscriber)
 
-    def _join(self, follower: _Follower) -> None:
-        self._followers.append(follower)
-        if follower.values in self._watched:
-            follower.changed()
+    def _join(self, subscriber: _Subscriber) -> None:
+        self._subscribers.append(subscriber)
+        if subscriber.values in self._watched:
+            subscriber.changed()
             return
         self._end()
         self._watching = asyncio.ensure_future(self._watch())
 
-    def _leave(self, follower: _Follower) -> None:
-        self._followers.remove(follower)
-        if not self._followers:
+    def _leave(self, subscriber: _Subscriber) -> None:
+        self._subscribers.remove(subscriber)
+        if not self._subscribers:
             self._end()
 
     def _end(self) -> None:
@@ -105,49 +111,49 @@ class _SharedWatch:
             self._watching.cancel()
 
     async def _watch(self) -> None:
-        await asyncio.sleep(_GATHERING)
-        self._watched = frozenset(follower.values for follower in self._followers)
+        await asyncio.sleep(_SUBSCRIBE_DELAY)
+        self._watched = frozenset(subscriber.values for subscriber in self._subscribers)
         listings = [replace(self._listing, label_selector=one) for one in _selectors(self._labels, self._watched)]
         try:
             await until_one_fails(Watch(self._config, one, self._changed, self, self._labels).run() for one in listings)
-        except Exception as error:  # each topology has to hear that it is watched no longer, whatever it was
+        except Exception as error:  # whatever the error, each topology must learn that its watch has stopped
             self._watched = frozenset()
-            for follower in self._followers:
-                follower.failed(error)
+            for subscriber in self._subscribers:
+                subscriber.failed(error)
 
-    def _changed(self, changed: AbstractSet[Values]) -> None:
-        for follower in self._followers:
-            if not changed or follower.values in changed:
-                follower.changed()
+    def _changed(self, changed: AbstractSet[LabelValues]) -> None:
+        for subscriber in self._subscribers:
+            if not changed or subscriber.values in changed:
+                subscriber.changed()
 
-    def begins(self, what: str, error: ClusterError) -> None:
-        for follower in self._followers:
-            follower.begins(what, error)
+    def report_error(self, what: str, error: ClusterError) -> None:
+        for subscriber in self._subscribers:
+            subscriber.report_error(what, error)
 
-    def ends(self, what: str) -> None:
-        for follower in self._followers:
-            follower.ends(what)
+    def report_working(self, what: str) -> None:
+        for subscriber in self._subscribers:
+            subscriber.report_working(what)
 
 
-def _selectors(labels: Sequence[str], watched: AbstractSet[Values]) -> Iterator[str]:
-    """Those that select all of this together, and more: any value of one label with any of another."""
+def _selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
+    """Yield label selectors that together cover all watched values. They also match other value combinations."""
     ordered = sorted(watched)
-    for start in range(0, len(ordered), _TOPOLOGIES):
-        yield from _short_selectors(labels, ordered[start : start + _TOPOLOGIES])
+    for start in range(0, len(ordered), _MAX_TOPOLOGIES):
+        yield from _short_selectors(labels, ordered[start : start + _MAX_TOPOLOGIES])
 
 
-def _short_selectors(labels: Sequence[str], part: Sequence[Values]) -> Iterator[str]:
+def _short_selectors(labels: Sequence[str], part: Sequence[LabelValues]) -> Iterator[str]:
     selector = ",".join(f"{label} in ({','.join(sorted(set(values)))})" for label, values in zip(labels, zip(*part)))
     middle = len(part) // 2
-    if middle and len(quote(selector, safe="")) > _LENGTH:
+    if middle and len(quote(selector, safe="")) > _MAX_SELECTOR_LENGTH:
         yield from _short_selectors(labels, part[:middle])
         yield from _short_selectors(labels, part[middle:])
     else:
         yield selector
 
 
-def _soon(loop: asyncio.AbstractEventLoop, function: Callable[..., None]) -> Callable[..., None]:
-    """The function, called in the thread of that loop."""
+def _on_loop(loop: asyncio.AbstractEventLoop, function: Callable[..., None]) -> Callable[..., None]:
+    """Wrap ``function`` so that each call is scheduled on ``loop``, from any thread."""
 
     def call(*arguments: Any) -> None:
         with contextlib.suppress(RuntimeError):  # the loop is already closed
@@ -156,52 +162,56 @@ def _soon(loop: asyncio.AbstractEventLoop, function: Callable[..., None]) -> Cal
     return call
 
 
-class _Process:
-    """``loop``: that of the shared watches, while there may be any."""
+class _Registry:
+    """The shared watches of this process, and the event loop that runs them (None outside :func:`shared_watches`)."""
 
     def __init__(self) -> None:
         self.loop: Optional[asyncio.AbstractEventLoop] = None
         self.watches: dict[tuple[Any, ...], _SharedWatch] = {}
 
 
-_process = _Process()
+_registry = _Registry()
 
 
 @contextmanager
 def shared_watches() -> Iterator[None]:
-    """Within it, the watches of all threads are shared where they can be."""
+    """Share watches among all threads in this context, where their selectors allow it."""
     began: Future[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = Future()
 
     async def main() -> None:
-        over = asyncio.Event()
-        began.set_result((asyncio.get_running_loop(), over))
-        await over.wait()
+        stop = asyncio.Event()
+        began.set_result((asyncio.get_running_loop(), stop))
+        await stop.wait()
 
     thread = threading.Thread(target=lambda: asyncio.run(main()), daemon=True)
     thread.start()
-    _process.loop, over = began.result()
+    _registry.loop, stop = began.result()
     try:
         yield
     finally:
-        _process.loop.call_soon_threadsafe(over.set)
+        _registry.loop.call_soon_threadsafe(stop.set)
         thread.join()
-        _process.loop, _process.watches = None, {}
+        _registry.loop, _registry.watches = None, {}
 
 
-async def watch_list(config: Mapping[str, Any], listing: ListRequest, changed: Callback, troubles: Listener) -> None:
+async def watch_list(
+    config: Mapping[str, Any], listing: ListRequest, changed: Callback, reporter: ErrorListener
+) -> None:
     """Watch one list until cancelled: through a shared watch if possible, otherwise through a watch of its own."""
-    selected = _selected_by(listing.label_selector or "")
-    if not _process.loop or not selected or listing.field_selector:
-        return await Watch(config, listing, lambda _values: changed(), troubles).run()
+    selected = _parse_equality_selector(listing.label_selector or "")
+    if not _registry.loop or not selected or listing.field_selector:
+        return await Watch(config, listing, lambda _values: changed(), reporter).run()
     labels, values = zip(*sorted(selected.items()))
-    # Atomic, as other threads may be here too
-    made = _SharedWatch(_process.loop, config, listing, labels)
-    shared = _process.watches.setdefault((*way_to(config), replace(listing, label_selector=None), labels), made)
-    return await shared.follow(values, changed, troubles)
+    # setdefault is atomic, so concurrent threads get the same watch.
+    candidate = _SharedWatch(_registry.loop, config, listing, labels)
+    shared = _registry.watches.setdefault(
+        (*connection_key(config), replace(listing, label_selector=None), labels), candidate
+    )
+    return await shared.subscribe(values, changed, reporter)
 
 
-def _selected_by(selector: str) -> Mapping[str, str]:
-    """The value of each label; none where the selector says anything else, or two things about one label."""
+def _parse_equality_selector(selector: str) -> Mapping[str, str]:
+    """Parse a selector of ``key=value`` terms into a mapping. Other terms or a repeated key give an empty mapping."""
     parts = selector.split(",")
     found = [_LABEL.fullmatch(part.strip()) for part in parts]
     selected = {label[1]: label[2] for label in found if label}

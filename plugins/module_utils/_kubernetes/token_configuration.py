@@ -39,10 +39,10 @@ class TokenConfiguration:
 
 
 def token_configuration_of(cluster: Mapping[str, Any], user: Mapping[str, Any]) -> Optional[TokenConfiguration]:
-    """Convert a kubeconfig's entries, if they have only a server, its certificate authority and a token.
+    """Build a TokenConfiguration from kubeconfig entries that have only a server, its CA and a token.
 
-    :param cluster: with absolute paths.
-    :returns: None where they have anything else, or anything wrong. The kubernetes client handles both.
+    :param cluster: the cluster entry, with absolute paths.
+    :returns: None if the entries have other keys or invalid values. The kubernetes client handles those cases.
     """
     is_known = set(user) == {"token"} and set(cluster) in ({"server", _FILE}, {"server", _DATA})
     if not is_known or not all(value and isinstance(value, str) for value in (*user.values(), *cluster.values())):
@@ -60,12 +60,12 @@ def token_configuration_of(cluster: Mapping[str, Any], user: Mapping[str, Any]) 
 
 
 def load_service_account(directory: str, configuration: Any) -> str:
-    """Fill ``configuration``, this one or the client's, for the service account of the pod that this runs in.
+    """Fill ``configuration`` with the API server and credentials of the current pod's service account.
 
     https://kubernetes.io/docs/tasks/run-application/access-api-from-pod/
 
-    :param directory: where its files are.
-    :returns: its namespace.
+    :param directory: the directory in which the service account is mounted.
+    :returns: the service account's namespace.
     :raises OptionError: a variable or a file of the service account is missing.
     """
     host, port = (os.environ.get(variable) for variable in _ADDRESS)
@@ -91,4 +91,4 @@ def _read(path: str) -> str:
 
 
 def _incomplete_account(problem: str) -> OptionError:
-    return OptionError("config.kubeconfig", f"none is given, and the pod's service account: {problem}")
+    return OptionError("config.kubeconfig", f"is not set, and the pod's service account is unusable: {problem}")

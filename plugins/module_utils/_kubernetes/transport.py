@@ -18,7 +18,7 @@ from .token_configuration import TokenConfiguration
 
 
 def require_urllib3() -> None:
-    """:raises MissingLibraryError: it is not installed."""
+    """Raise MissingLibraryError unless urllib3 is installed."""
     try:
         import urllib3
     except ImportError:
@@ -26,8 +26,8 @@ def require_urllib3() -> None:
     del urllib3
 
 
-def context_of(configuration: Any) -> ssl.SSLContext:
-    """Create the TLS context.
+def create_tls_context(configuration: Any) -> ssl.SSLContext:
+    """Create the TLS context for connections to the API server.
 
     :param configuration: a ``TokenConfiguration`` or the kubernetes client's.
     :raises DiscoveryError: a certificate can't be read.
@@ -36,15 +36,15 @@ def context_of(configuration: Any) -> ssl.SSLContext:
 
     verified = configuration.verify_ssl
     context: ssl.SSLContext = ssl_.create_urllib3_context(cert_reqs=ssl.CERT_REQUIRED if verified else ssl.CERT_NONE)
-    # What kubectl asks for: the chain, its dates and the host's name. The form of RFC 5280, which urllib3 asks for with
-    # Python 3.13, is not that of the authorities that many clusters made for themselves: they have no key identifiers.
+    # Verify what kubectl verifies: the chain, its dates and the host name. On Python 3.13, urllib3 also enforces strict
+    # RFC 5280, which rejects the self-made CAs of many clusters because they have no key identifiers.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    # A given certificate is trusted even if another one signed it. Before Python 3.10 the flag has no name.
+    # Trust a configured certificate even if it is not self-signed. Python names this flag from 3.10 on.
     context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)
     try:
         _load_authorities(context, configuration)
     except (OSError, ValueError) as error:
-        raise _unreadable("the authority of the API server's certificate", "config.ca_cert", error) from None
+        raise _unreadable("the API server's CA certificate", "config.ca_cert", error) from None
     try:
         if configuration.cert_file:
             # With an empty password an encrypted key is an error; without one, OpenSSL would prompt at the terminal.
@@ -55,7 +55,7 @@ def context_of(configuration: Any) -> ssl.SSLContext:
 
 
 def tls_digest(configuration: Any) -> bytes:
-    """A digest of all that TLS is set up with. Files count by what they hold, since they are renewed in place."""
+    """Hash all TLS settings. Certificate files are hashed by content, because they are renewed in place."""
     files = (configuration.ssl_ca_cert, configuration.cert_file, configuration.key_file)
     settings = (configuration.verify_ssl, configuration.tls_server_name, getattr(configuration, "ca_cert_data", None))
     return sha256(repr((*settings, *map(_content_of, files))).encode()).digest()
@@ -85,14 +85,14 @@ def _unreadable(what: str, where: str, error: Exception) -> DiscoveryError:
     return DiscoveryError(f"{what} can't be read: {reason}; check {where}{also}")
 
 
-_NO_URL = (
-    "the proxy on the way to the API server (HTTPS_PROXY, HTTP_PROXY or ALL_PROXY of the environment) is not a URL "
+_INVALID_PROXY_URL = (
+    "the proxy for the API server (environment variable HTTPS_PROXY, HTTP_PROXY or ALL_PROXY) is not a URL "
     "such as http://10.0.0.1:3128"
 )
 
 
 def is_proxied(host: Optional[str]) -> bool:
-    """Whether a variable of the environment names a proxy for such a URL. NO_PROXY is not looked at.
+    """Return True if an environment variable sets a proxy for this URL's scheme. NO_PROXY is not considered.
 
     :param host: None for a service account, whose URL begins with https.
     """
@@ -100,7 +100,7 @@ def is_proxied(host: Optional[str]) -> bool:
     return not getproxies().keys().isdisjoint((scheme, "all"))
 
 
-def pool_of(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
+def create_pool(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
     """Create a urllib3 pool. The kubernetes client decides whether it goes through a proxy.
 
     :param configuration: a ``TokenConfiguration`` or the kubernetes client's.
@@ -120,8 +120,8 @@ def pool_of(configuration: Any, tls: Optional[ssl.SSLContext]) -> Any:
     except ImportError:
         raise MissingLibraryError("PySocks", traceback.format_exc()) from None
     except (urllib3.exceptions.HTTPError, ValueError):
-        raise DiscoveryError(_NO_URL) from None
-    # The TLS context has both already. The authorities stay: a proxy that speaks TLS itself is verified with them.
+        raise DiscoveryError(_INVALID_PROXY_URL) from None
+    # The TLS context already has the client certificate and key. The CAs stay, to verify a proxy that uses TLS.
     for key in ("cert_file", "key_file"):
         pool.connection_pool_kw.pop(key, None)
     pool.connection_pool_kw["ssl_context"] = tls
@@ -140,6 +140,6 @@ def _normalize_proxy(configuration: Any) -> None:
         parts = urlsplit(configuration.proxy)
         user, password = unquote(parts.username or ""), unquote(parts.password or "")
     except ValueError:
-        raise DiscoveryError(_NO_URL) from None
+        raise DiscoveryError(_INVALID_PROXY_URL) from None
     if user and parts.scheme in ("http", "https"):
         configuration.proxy_headers = urllib3.util.make_headers(proxy_basic_auth=f"{user}:{password}")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watch of one list: reports each change as it happens, and recovers from every fault by itself."""
+"""Watches one Kubernetes list for changes, and reconnects after any failure."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ from .._model.errors import ClusterError, DiscoveryError
 from .abortable_connection import AbortableConnection
 from .list_requests import ApiError, ListRequest
 from .stream import LONGEST_DELAY, Backoff, WatchEvent
-from .watch_attempt import SilentError, WatchAttempt
+from .watch_attempt import WatchAttempt, WatchTimeoutError
 
-SHORTEST = 1.0
-"""Seconds that a stream must last to count as working. What ended a shorter one would end the next one at once too."""
-_CLOSING = 1.0
+MIN_HEALTHY_SECONDS = 1.0
+"""Seconds that a stream must stay open to count as healthy. Whatever ends it sooner would end the next one too."""
+_CLOSE_TIMEOUT = 1.0
 _GONE = 410
 
 Callback = Callable[[], None]
-Values = Tuple[str, ...]
-"""Those of some labels on one object."""
-Changed = Callable[[AbstractSet[Values]], None]
+LabelValues = Tuple[str, ...]
+"""The values that the watched labels have on one object."""
+Changed = Callable[[AbstractSet[LabelValues]], None]
 OnMessage = Callable[[str], None]
 
 
@@ -34,7 +34,7 @@ async def until_one_fails(watches: Iterable[Coroutine[Any, Any, None]]) -> None:
     """Run watches concurrently until cancelled, or until one raises, which ends the others.
 
     The exception is raised as it is, not in an exception group: ansible-rulebook shows only the text of an exception,
-    and a group's text hides those in it.
+    and a group's text omits the exceptions that it contains.
     """
     tasks = [asyncio.ensure_future(watch) for watch in watches]
     try:
@@ -45,42 +45,44 @@ async def until_one_fails(watches: Iterable[Coroutine[Any, Any, None]]) -> None:
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-class Listener(Protocol):
-    """Who is told what goes wrong with a watch, at each attempt, and that it works."""
+class ErrorListener(Protocol):
+    """The interface for being notified of each failed watch attempt, and of a watch that works."""
 
-    def begins(self, what: str, error: ClusterError) -> None: ...
+    def report_error(self, what: str, error: ClusterError) -> None: ...
 
-    def ends(self, what: str) -> None: ...
+    def report_working(self, what: str) -> None: ...
 
 
-class Troubles:
-    """Reports each trouble once, however many watches have it, and once when it is over."""
+class WatchErrorReporter:
+    """Reports a watch error once, however many watches it affects, and reports when they have all recovered."""
 
     def __init__(self, on_message: OnMessage) -> None:
         self._on_message = on_message
-        self._of: dict[str, set[tuple[Any, ...]]] = {}
+        self._errors_by_watch: dict[str, set[tuple[Any, ...]]] = {}
 
-    def begins(self, what: str, error: ClusterError) -> None:
+    def report_error(self, what: str, error: ClusterError) -> None:
         status = error.status if isinstance(error, ApiError) else None
-        of_all = status is None or status >= 500 or isinstance(error, ApiError) and error.concerns_all
-        # Without the error's text, parts of which may differ each time.
-        trouble = (type(error), status) if of_all else (type(error), status, what)
-        known = any(trouble in troubles for troubles in self._of.values())
-        self._of.setdefault(what, set()).add(trouble)
+        affects_all = status is None or status >= 500 or isinstance(error, ApiError) and error.affects_all_namespaces
+        # The key omits the error's text, which may differ between attempts.
+        key = (type(error), status) if affects_all else (type(error), status, what)
+        known = any(key in reporter for reporter in self._errors_by_watch.values())
+        self._errors_by_watch.setdefault(what, set()).add(key)
         if not known:
             self._on_message(f"{error}; trying again")
 
-    def ends(self, what: str) -> None:
-        over = self._of.pop(what, set()).difference(*self._of.values())
-        if over:
+    def report_working(self, what: str) -> None:
+        resolved = self._errors_by_watch.pop(what, set()).difference(*self._errors_by_watch.values())
+        if resolved:
             self._on_message(f"{what}: works again")
 
 
 class Watch:
-    """The caller discovers what the list held before, so the start is reported as a change.
+    """A watch on one list that reconnects by itself.
 
-    :param changed: is given the values that the labels have on what changed; none where anything may have changed.
-    :param labels: their keys.
+    The start of the watch is reported as a change, so that the caller discovers the list's current content.
+
+    :param changed: called with the label values of the changed objects, or an empty set if anything may have changed.
+    :param labels: the keys of the labels whose values are passed to ``changed``.
     """
 
     def __init__(
@@ -88,92 +90,97 @@ class Watch:
         config: Mapping[str, Any],
         listing: ListRequest,
         changed: Changed,
-        troubles: Listener,
+        reporter: ErrorListener,
         labels: Sequence[str] = (),
     ) -> None:
         self._config = config
         self._listing = listing
         self._changed = changed
-        self._troubles = troubles
+        self._reporter = reporter
         self._labels = labels
         self._backoff = Backoff(random.SystemRandom().random)
         self._version = ""
-        self._missed = True
+        self._may_have_missed_events = True
         self._has_worked = False
 
     async def run(self) -> None:
         """Watch until cancelled.
 
-        :raises ClusterError: another attempt would be pointless.
+        :raises ClusterError: the watch failed, and retrying would not help.
         """
         while True:
-            signals = _Signals(self._opened, self._changed, self._works, self._labels)
+            relay = _CallbackRelay(self._opened, self._changed, self._mark_healthy, self._labels)
             attempt = WatchAttempt(
                 self._config,
                 self._listing,
                 self._version,
-                signals.connection,
-                signals.opened,
-                signals.changed,
+                relay.connection,
+                relay.opened,
+                relay.changed,
             )
-            error = await _outcome(attempt, signals)
+            error = await _run_attempt(attempt, relay)
             self._version = attempt.version
             await asyncio.sleep(self._next_delay(attempt, error))
 
     def _opened(self) -> None:
-        if self._missed:
-            self._missed = False
+        if self._may_have_missed_events:
+            self._may_have_missed_events = False
             self._changed(frozenset())
 
-    def _works(self) -> None:
+    def _mark_healthy(self) -> None:
         self._has_worked = True
-        self._troubles.ends(self._listing.what("watch"))
+        self._reporter.report_working(self._listing.what("watch"))
 
     def _next_delay(self, attempt: WatchAttempt, error: Optional[ClusterError]) -> float:
-        """Decide how to go on after an attempt.
+        """Process the outcome of a watch attempt, and return the seconds to wait before the next attempt.
 
-        :returns: the seconds until the next one.
-        :raises ClusterError: another attempt would be pointless.
+        :raises ClusterError: retrying would not help.
         """
         status = error.status if isinstance(error, ApiError) else None
-        if attempt.lasted >= SHORTEST:
-            self._works()
+        if attempt.lasted >= MIN_HEALTHY_SECONDS:
+            self._mark_healthy()
             if attempt.lasted >= LONGEST_DELAY:
                 self._backoff.reset()
-            # Servers, load balancers and proxies end streams every few minutes, and nothing is missed by that.
-            is_routine = isinstance(error, ApiError) and not isinstance(error, SilentError) and status is None
+            # Servers, load balancers and proxies routinely close streams every few minutes. No event is lost.
+            is_routine = isinstance(error, ApiError) and not isinstance(error, WatchTimeoutError) and status is None
             if error is None or is_routine:
                 return 0.0
-        if status == _GONE and (attempt.lasted >= SHORTEST or not attempt.listed):
-            self._version, self._missed = "", True
+        if status == _GONE and (attempt.lasted >= MIN_HEALTHY_SECONDS or not attempt.listed):
+            self._version, self._may_have_missed_events = "", True
             return 0.0
         if error is None:
-            error = ApiError(f"{self._listing.what('watch')}: it was ended at once; is there a proxy that can't watch?")
+            error = ApiError(
+                f"{self._listing.what('watch')}: the stream closed immediately; check for a proxy that does not"
+                " support watches"
+            )
         if not isinstance(error, DiscoveryError) and not self._has_worked:
             raise error
         if status is not None:
             self._version = ""
-        self._missed = True
-        self._troubles.begins(self._listing.what("watch"), error)
+        self._may_have_missed_events = True
+        self._reporter.report_error(self._listing.what("watch"), error)
         return self._backoff.delay(error.delay if isinstance(error, ApiError) else 0.0)
 
 
-class _Signals:
-    """Passes callbacks of an attempt's thread on to the loop's thread, until the attempt is over. Changes that arrive
-    before the loop handles the first one are merged. ``connection`` is aborted at its time limit, and at the end."""
+class _CallbackRelay:
+    """Relays callbacks from a watch attempt's thread to the event loop, until the attempt ends.
 
-    def __init__(self, opened: Callback, changed: Changed, works: Callback, labels: Sequence[str]) -> None:
+    Changes that arrive before the loop handles the first are merged. ``connection`` is aborted at its time limit, and
+    when the attempt ends.
+    """
+
+    def __init__(self, opened: Callback, changed: Changed, healthy: Callback, labels: Sequence[str]) -> None:
         self._labels = labels
         self._loop = asyncio.get_running_loop()
         self._on_opened = opened
         self._on_changed = changed
-        self._on_proof = works
-        self._proof: Optional[asyncio.TimerHandle] = None
+        self._on_healthy = healthy
+        self._healthy_timer: Optional[asyncio.TimerHandle] = None
         self._timer: Optional[asyncio.TimerHandle] = None
         self._is_over = False
         self._lock = threading.Lock()
-        self._values: set[Values] = set()
-        self.connection = AbortableConnection(lambda seconds: self._call(lambda: self._allow(seconds)))
+        self._values: set[LabelValues] = set()
+        self.connection = AbortableConnection(lambda seconds: self._call(lambda: self._set_time_limit(seconds)))
 
     def opened(self) -> None:
         self._call(self._open)
@@ -188,7 +195,7 @@ class _Signals:
 
     def end(self) -> None:
         self._is_over = True
-        for timer in (self._proof, self._timer):
+        for timer in (self._healthy_timer, self._timer):
             if timer:
                 timer.cancel()
         self.connection.abort()
@@ -197,7 +204,7 @@ class _Signals:
         with contextlib.suppress(RuntimeError):  # the loop is already closed
             self._loop.call_soon_threadsafe(callback)
 
-    def _allow(self, seconds: float) -> None:
+    def _set_time_limit(self, seconds: float) -> None:
         if self._timer:
             self._timer.cancel()
         if not self._is_over:
@@ -205,7 +212,7 @@ class _Signals:
 
     def _open(self) -> None:
         if not self._is_over:
-            self._proof = self._loop.call_later(SHORTEST, self._on_proof)
+            self._healthy_timer = self._loop.call_later(MIN_HEALTHY_SECONDS, self._on_healthy)
             self._on_opened()
 
     def _change(self) -> None:
@@ -215,18 +222,15 @@ class _Signals:
             self._on_changed(values)
 
 
-async def _outcome(attempt: WatchAttempt, signals: _Signals) -> Optional[ClusterError]:
-    """Run the attempt to its end; a cancellation ends it at once.
-
-    :returns: why it failed, if it did.
-    """
+async def _run_attempt(attempt: WatchAttempt, relay: _CallbackRelay) -> Optional[ClusterError]:
+    """Run a watch attempt in a thread, and return its error or None. Cancellation aborts the attempt at once."""
     future = to_thread(attempt.run)
     future.add_done_callback(lambda done: done.cancelled() or done.exception())  # or asyncio logs it as never retrieved
     try:
         await asyncio.wait([future])
     finally:
-        signals.end()
-        await asyncio.wait([future], timeout=_CLOSING)
+        relay.end()
+        await asyncio.wait([future], timeout=_CLOSE_TIMEOUT)
         future.cancel()
     try:
         future.result()

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One attempt at a watch: a list, where no version to watch from is known yet, and the stream of events after it.
+"""Runs one watch attempt: lists to get a resourceVersion if none is known, then reads the event stream.
 
-The watch starts from the version of a list. The kubernetes client resumes from the version of the last event instead,
-which after the initial events can lie in the past, so that live pods are reported as deleted.
+The watch starts from a list's resourceVersion. The kubernetes client instead resumes from the last event's version,
+which can be outdated after the initial events, so that live pods are reported as deleted.
 
-It blocks, so it has a thread of its own. Another thread ends it by aborting its connection.
+An attempt blocks, so it runs in its own thread. Another thread stops it by aborting its connection.
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """
 
@@ -19,24 +19,34 @@ from typing import Any, Callable, Mapping, Optional
 
 from .abortable_connection import AbortableConnection
 from .auth import ApiConnection, connect
-from .diagnostics import root_of, sanitized
-from .list_requests import MAX_BYTES, ApiError, ListRequest, read_answer, read_page, refusal, send, translated_errors
+from .diagnostics import root_cause, sanitized
+from .list_requests import (
+    MAX_BYTES,
+    ApiError,
+    ListRequest,
+    error_for_response,
+    read_answer,
+    read_page,
+    send,
+    translated_errors,
+)
 from .resources import version_of
-from .stream import BOOKMARK, ERROR, GarbledError, WatchDecoder, WatchEvent
+from .stream import BOOKMARK, ERROR, InvalidStreamError, WatchDecoder, WatchEvent
 
-SECONDS = (120, 240)
-"""How long the server is to keep a stream open: at random, so that many of them do not come back at the same time."""
+WATCH_TIMEOUT_RANGE = (120, 240)
+"""The range of a watch's ``timeoutSeconds``. A random value keeps many watches from reconnecting at once."""
 _CHUNK = 64 * 1024
 
 
-class SilentError(ApiError):
+class WatchTimeoutError(ApiError):
     """The API server sent nothing within the time limit."""
 
 
 class WatchAttempt:
-    """
-    ``version`` is where the next attempt continues. ``listed``: this attempt lists first, to get a version.
-    ``opened_at`` is a time of ``time.monotonic``, None where there was no stream.
+    """One attempt to watch a list, over one connection.
+
+    ``version``: the resourceVersion from which the next attempt resumes. ``listed``: this attempt starts with a list
+    request to get a version. ``opened_at``: when the stream opened, on ``time.monotonic``; None if it did not.
     """
 
     def __init__(
@@ -48,7 +58,8 @@ class WatchAttempt:
         opened: Callable[[], None],
         changed: Callable[[WatchEvent], None],
     ) -> None:
-        """
+        """Prepare the attempt without connecting.
+
         :param version: the resourceVersion to watch from; empty for the current one.
         :param opened: called when the stream begins.
         :param changed: called at each event.
@@ -70,23 +81,23 @@ class WatchAttempt:
     def run(self) -> None:
         """Watch until the server ends the stream or the connection is aborted.
 
-        :raises ApiError: it failed in any other way; with status 410 when ``version`` is too old.
+        :raises ApiError: the watch ended in any other way. The status is 410 if ``version`` is too old.
         :raises DiscoveryError: there are no credentials.
         :raises OptionError: an option turns out to be wrong.
         :raises MissingLibraryError: the kubernetes client is not installed.
         """
-        # A new connection each time, since tokens and certificates are replaced while a watch lasts.
+        # Connect again for each attempt, because tokens and certificates are rotated during a long watch.
         connection = connect(self._config)
         with translated_errors(connection, self._listing.what("watch"), self._listing.timeout):
             pool = connection.pool.connection_from_url(connection.host)
         try:
-            self._abortable.guard(pool)
+            self._abortable.attach_to_pool(pool)
             if self.listed:
                 self.version = self._list(connection)
             self._watch(connection)
         except ApiError:
-            if self._abortable.is_late:
-                raise self._silent(connection) from None
+            if self._abortable.is_past_deadline:
+                raise self._timeout_error(connection) from None
             raise
         finally:
             pool.close()
@@ -96,32 +107,32 @@ class WatchAttempt:
         import urllib3
 
         listing = self._listing
-        self._abortable.allow(listing.timeout)
+        self._abortable.set_time_limit(listing.timeout)
         deadline = time.monotonic() + listing.timeout
         timeout = urllib3.Timeout(total=listing.timeout)
         translated = translated_errors(connection, listing.what(), listing.timeout)
         with translated, send(connection, listing.path(), timeout) as response:
             answer = read_answer(listing, response, MAX_BYTES, deadline)
         if answer.status != 200:
-            raise refusal(connection, self._config, listing, answer)
+            raise error_for_response(connection, self._config, listing, answer)
         return read_page(listing, answer, version_of)
 
     def _watch(self, connection: ApiConnection) -> None:
         import urllib3
 
         listing = self._listing
-        seconds = random.SystemRandom().randint(*SECONDS)
-        whole = seconds + listing.timeout
-        self._abortable.allow(listing.timeout)
+        seconds = random.SystemRandom().randint(*WATCH_TIMEOUT_RANGE)
+        stream_timeout = seconds + listing.timeout
+        self._abortable.set_time_limit(listing.timeout)
         with translated_errors(connection, listing.what("watch"), listing.timeout):
             path = listing.watch_path(self.version, seconds)
-            response = send(connection, path, urllib3.Timeout(connect=listing.timeout, read=whole))
+            response = send(connection, path, urllib3.Timeout(connect=listing.timeout, read=stream_timeout))
             if response.status != 200:
                 with response:
                     answer = read_answer(listing, response, MAX_BYTES, time.monotonic() + listing.timeout)
-                raise refusal(connection, self._config, listing, answer, "watch")
+                raise error_for_response(connection, self._config, listing, answer, "watch")
         with response:
-            self._abortable.allow(whole)
+            self._abortable.set_time_limit(stream_timeout)
             self.opened_at = time.monotonic()
             self._opened()
             self._read(connection, response)
@@ -135,32 +146,33 @@ class WatchAttempt:
             while data := read():
                 for event in decoder.feed(data):
                     self._handle(connection, event)
-        except GarbledError as error:
-            raise ApiError(f"{what}: {error}; is config.host the API server, and not a proxy?", 200) from None
+        except InvalidStreamError as error:
+            raise ApiError(f"{what}: {error}; check that config.host is the API server and not a proxy", 200) from None
         except (OSError, ValueError, http.client.HTTPException, urllib3.exceptions.HTTPError) as error:
-            raise ApiError(f"{what} broke off: {root_of(error)}") from None
+            raise ApiError(f"{what}: connection lost: {root_cause(error)}") from None
 
     def _handle(self, connection: ApiConnection, event: WatchEvent) -> None:
         if event.type == ERROR:
-            problem = f"{self._listing.what('watch')}: {connection.host} ended it with {event.code}: "
+            problem = f"{self._listing.what('watch')}: {connection.host} ended the watch with {event.code}: "
             raise ApiError(problem + sanitized(connection, event.status.get("message")), event.code or 500)
         self.version = event.version
         if event.type != BOOKMARK:
             self._changed(event)
 
-    def _silent(self, connection: ApiConnection) -> SilentError:
+    def _timeout_error(self, connection: ApiConnection) -> WatchTimeoutError:
         if self.opened_at is None:
-            return SilentError(
+            return WatchTimeoutError(
                 f"{self._listing.what('watch')}: {connection.host} gave no answer within {self._listing.timeout:g} s "
                 "(config.timeout)"
             )
-        return SilentError(
-            f"{self._listing.what('watch')}: {connection.host} did not end it when it had to; the connection is dead"
+        return WatchTimeoutError(
+            f"{self._listing.what('watch')}: {connection.host} did not close the watch at its timeout, so the"
+            " connection is presumed dead"
         )
 
 
 def _reader(response: Any) -> Callable[[], bytes]:
-    """Reads what has arrived, without waiting for more. Compressed data was not asked for and is not decompressed."""
+    """Return a function that reads the bytes available so far. Compression was not requested, so none is undone."""
     if hasattr(response, "read1"):
         return lambda: bytes(response.read1(_CHUNK, decode_content=False))
     return lambda: bytes(response._fp.read1(_CHUNK))  # urllib3 before 2.2

@@ -24,7 +24,7 @@ OPTIONS = StrategyOptions(
 
 Prefixes = Callable[[], Sequence[Prefix]]
 
-# RFC 7050: it only has A records, so an AAAA record of it was synthesized from them.
+# RFC 7050: this name has only A records, so any AAAA record for it was synthesized by DNS64.
 _IPV4_ONLY = "ipv4only.arpa."
 
 
@@ -41,7 +41,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 def discovery_of(config: Mapping[str, Any], result: QueryResult) -> Discovery:
     """Turn the A and AAAA records of a query into a discovery."""
     addresses = [address for answer in result.answers.values() for address in answer.records]
-    nodes, left_out = nodes_of(config["node_basename"], addresses, partial(_prefixes, config, result))
+    nodes, left_out = nodes_of(config["node_basename"], addresses, partial(_nat64_prefixes, config, result))
     return result.discovery(nodes, left_out)
 
 
@@ -50,32 +50,32 @@ def nodes_of(
 ) -> tuple[list[Node], list[str]]:
     """Turn addresses into nodes.
 
-    :param prefixes: queries this network's own prefixes for NAT64. It is called only where they matter.
-    :returns: one node for each host, by its IPv4 address where it has one in another form too, IPv4 first, in numerical
-        order; and why an address gave none.
+    :param prefixes: queries the network's NAT64 prefixes. It is called only if they affect the result.
+    :returns: the nodes, and the reasons why addresses were skipped. Nodes are sorted by address, IPv4 first. A host
+        that is also listed under a NAT64 or IPv4-mapped address gets one node, with its IPv4 address.
     """
     ips = sorted(set(map(ip_of, addresses)))
     problems = {ip: problem for ip in ips if (problem := why_no_host(ip))}
     if problems:
         ips = [ip for ip in ips if ip not in problems]
     nodes = []
-    for ip in _without_other_forms(ips, prefixes):
+    for ip in _drop_translated_ipv4(ips, prefixes):
         text = text_of(ip)
         nodes.append(Node(name_of("DNS", basename, text), text))
     return nodes, [f"DNS record {text_of(ip)}: {problem}" for ip, problem in problems.items()]
 
 
-def _without_other_forms(ips: Sequence[Ip], prefixes: Prefixes) -> Sequence[Ip]:
-    four = {ip.number for ip in ips if ip.version == 4}
-    if not 0 < len(four) < len(ips):
+def _drop_translated_ipv4(ips: Sequence[Ip], prefixes: Prefixes) -> Sequence[Ip]:
+    ipv4 = {ip.number for ip in ips if ip.version == 4}
+    if not 0 < len(ipv4) < len(ips):
         return ips
-    six = [ip.number for ip in ips if ip.version == 6]
-    others = {number for number in six if not four.isdisjoint(stands_for(number))}
-    if any(number not in others and not four.isdisjoint(may_stand_for(number)) for number in six):
+    ipv6 = [ip.number for ip in ips if ip.version == 6]
+    translated = {number for number in ipv6 if not ipv4.isdisjoint(stands_for(number))}
+    if any(number not in translated and not ipv4.isdisjoint(may_stand_for(number)) for number in ipv6):
         known = prefixes()
-        others.update(number for number in six if not four.isdisjoint(stands_for(number, known)))
-    return [ip for ip in ips if ip.version == 4 or ip.number not in others]
+        translated.update(number for number in ipv6 if not ipv4.isdisjoint(stands_for(number, known)))
+    return [ip for ip in ips if ip.version == 4 or ip.number not in translated]
 
 
-def _prefixes(config: Mapping[str, Any], result: QueryResult) -> Sequence[Prefix]:
+def _nat64_prefixes(config: Mapping[str, Any], result: QueryResult) -> Sequence[Prefix]:
     return prefixes_in(result.query_optional("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))

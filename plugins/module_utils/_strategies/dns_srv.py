@@ -14,7 +14,7 @@ from .._model.names import name_of
 from .._model.nodes import ADDRESSES, Discovery, Node
 from .._model.options import Option, StrategyOptions, basename
 from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, Srv, query_records
-from .common.service_names import service_of, virtual_ip
+from .common.service_names import not_headless_message, service_of
 
 OPTIONS = StrategyOptions(
     {"query": Option(required=True), "node_basename": basename(), **RESOLVER_OPTIONS},
@@ -25,7 +25,7 @@ OPTIONS = StrategyOptions(
 
 
 _ROOT = "."
-# The services of etcd's own DNS discovery. They may end in -ssl and in the name of a cluster.
+# The SRV services of etcd's DNS discovery. The suffixes -ssl and a cluster name may follow.
 _ETCD_CLIENT = re.compile(r"_etcd-client[-.]", re.IGNORECASE)
 _ETCD_SERVER = re.compile(r"_etcd-server[-.]", re.IGNORECASE)
 
@@ -40,13 +40,13 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 
 def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query: str) -> Discovery:
-    """Turn the SRV records of a name into a discovery. ``option`` is the source of the name, for messages."""
+    """Query the SRV records of a name and return the discovery. ``option`` is the option to name in messages."""
     result = query_records(config, attempt, option, query, ["SRV"])
     if "SRV" not in result.answers:
         return result.discovery([])
     service, answer = service_of(query), result.answers["SRV"]
     if service and any(same_text(record.target) == service for record in answer.records):
-        return Discovery.failed([f"{option}: {virtual_ip(service)}"])
+        return Discovery.failed([f"{option}: {not_headless_message(service)}"])
     nodes, left_out = nodes_of(config["node_basename"], answer, several_ports=service is not None, query=query)
     return result.discovery(nodes, left_out)
 
@@ -57,12 +57,12 @@ def nodes_of(
     """Turn SRV records into nodes.
 
     :param several_ports: a node has a record for each of its ports. Otherwise each port is an instance of its own.
-    :param query: the name of the records, whose service says what the port is for.
-    :returns: one node for each target, by name, with the attributes of its most wanted record; and why a record gave
-        none, or stands for several instances.
+    :param query: the queried name, whose service label shows what the port is used for.
+    :returns: the nodes, and a reason for each record that was skipped or stands for several instances. There is one
+        node per target, sorted by name, with the attributes of the target's preferred record.
     """
     if [record.target for record in answer.records] == [_ROOT]:
-        # The service is decidedly not available at this domain (RFC 2782, "Target").
+        # A single record with target "." means that the service is not available (RFC 2782, "Target").
         return [], []
     by_target: dict[str, list[Srv]] = {}
     for record in answer.records:
@@ -71,7 +71,7 @@ def nodes_of(
     for target in sorted(by_target):
         records = by_target[target]
         if target == _ROOT:
-            left_out.append("DNS record SRV '.': says that there are no nodes, and other records name some")
+            left_out.append("DNS record SRV '.': means that there are no nodes, but other records list some")
             continue
         host = _spelling(records)
         try:
@@ -85,13 +85,13 @@ def nodes_of(
         ports = sorted({record.port for record in records})
         if len(ports) > 1 and not basename and _ETCD_CLIENT.match(query):
             for port in ports:
-                own = [record for record in records if record.port == port]
-                nodes.append(_node(f"{name}:{port}", host, own, addresses, query))
+                port_records = [record for record in records if record.port == port]
+                nodes.append(_node(f"{name}:{port}", host, port_records, addresses, query))
             records = records[:1]
         else:
             nodes.append(_node(name, host, records, addresses, query))
         if len(records) > 1 or len(addresses) > 1:
-            left_out += _shared(host, records, addresses, several_ports)
+            left_out += _shared_target_problems(host, records, addresses, several_ports)
     return nodes, left_out
 
 
@@ -117,18 +117,20 @@ def _node(name: str, host: str, records: Sequence[Srv], addresses: Sequence[str]
     return Node(name, address, attributes=attributes, port=port, port_is_hint=is_hint)
 
 
-def _shared(host: str, records: Sequence[Srv], addresses: Sequence[str], several_ports: bool) -> list[str]:
+def _shared_target_problems(
+    host: str, records: Sequence[Srv], addresses: Sequence[str], several_ports: bool
+) -> list[str]:
     """Report a target that stands for several instances. One IPv4 and one IPv6 address count as one instance."""
-    six = sum(":" in address for address in addresses)
+    ipv6_count = sum(":" in address for address in addresses)
     counts = {
         "ports": 0 if several_ports else len({record.port for record in records}),
-        "IPv4 addresses": len(addresses) - six,
-        "IPv6 addresses": six,
+        "IPv4 addresses": len(addresses) - ipv6_count,
+        "IPv6 addresses": ipv6_count,
     }
     what = max(counts, key=lambda one: counts[one])
     if counts[what] < 2:
         return []
     return [
-        f"DNS record SRV: {counts[what]} {what} share the target {host!r}, and nodes with one name count as one node:"
-        " give each instance a target of its own"
+        f"DNS record SRV: {counts[what]} {what} share the target {host!r}, so several instances would count as one"
+        " node; give each instance its own target"
     ]

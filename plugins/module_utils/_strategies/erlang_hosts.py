@@ -28,7 +28,7 @@ OPTIONS = StrategyOptions({"hosts_file": Option("path"), "epmd_port": port(4369)
 _MAX_CONCURRENT = 256
 
 EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
-"""The names and distribution ports that one epmd lists, or why the query failed."""
+"""The node names and distribution ports that one epmd lists, or the reason why the query failed."""
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -81,14 +81,14 @@ def hosts_in(given: Optional[str]) -> list[str]:
     """Return the distinct hosts of a hosts file, in order.
 
     :param given: the file; None for the first ``.hosts.erlang`` in the search path of Erlang's ``net_adm``.
-    :raises DiscoveryError: there is no such file, it can't be read, it names no host, or contains something else.
+    :raises DiscoveryError: the file is missing, unreadable or malformed, or lists no host.
     """
     places = [given] if given else [os.path.join(place, NAME) for place in _search_path()]
     for path in places:
         content = _read_file(path)
         if content is not None:
             return _parse_file(path, content)
-    raise DiscoveryError(f"there is no {' and no '.join(places)}: write it, or name another file in config.hosts_file")
+    raise DiscoveryError(f"hosts file not found: tried {', '.join(places)}; create it, or set config.hosts_file")
 
 
 def _search_path() -> Iterator[str]:
@@ -102,7 +102,7 @@ def _search_path() -> Iterator[str]:
 
 
 def _erlang_root() -> Optional[str]:
-    """The directory of ``code:root_dir/0``: ``erl`` on the path leads to its ``bin``, next to which is ``erts-…``."""
+    """Locate Erlang's ``code:root_dir/0``: the directory with ``erts-…`` whose ``bin`` holds the ``erl`` on PATH."""
     erl = shutil.which("erl")
     if not erl:
         return None
@@ -126,7 +126,7 @@ def _read_file(path: str) -> Optional[bytes]:
             return None
         raise DiscoveryError(f"{path} cannot be read: {error.strerror or error}") from None
     except ValueError as error:  # a NUL character
-        raise DiscoveryError(f"{path!r} is not the name of a file: {error}") from None
+        raise DiscoveryError(f"{path!r} is not a valid file name: {error}") from None
     if len(content) > _MAX_BYTES:
         raise DiscoveryError(f"{path} is larger than {_MAX_BYTES >> 20} MiB")
     return content
@@ -139,21 +139,21 @@ def _open_nonblocking(path: str, flags: int) -> int:
 
 def _parse_file(path: str, content: bytes) -> list[str]:
     try:
-        # Whatever encoding the comments have, the names of hosts are ASCII.
+        # Comments may be in any encoding, but host names are ASCII.
         hosts = parse(decode_file(content))
     except DiscoveryError as error:
         raise DiscoveryError(f"{path}, {error}") from None
     if not hosts:
-        raise DiscoveryError(f"{path} names no host")
+        raise DiscoveryError(f"{path} lists no host")
     if len(hosts) > _MAX_HOSTS:
-        raise DiscoveryError(f"{path} names {len(hosts)} hosts, and {_MAX_HOSTS} are the most")
+        raise DiscoveryError(f"{path} lists {len(hosts)} hosts; the maximum is {_MAX_HOSTS}")
     return hosts
 
 
 NAME = ".hosts.erlang"
 
-# As in Erlang's scanner, a dot ends a term only if a blank, a comment or the end of the file follows.
-_BLANKS = re.compile(r"(?:[\x00-\x20]+|%[^\n]*)*")
+# As in Erlang's scanner, a dot ends a term only before whitespace, a comment or the end of the file.
+_WHITESPACE_AND_COMMENTS = re.compile(r"(?:[\x00-\x20]+|%[^\n]*)*")
 _HOST = re.compile(r"'(?P<atom>[^'\\\n]*)'|\"(?P<string>[^\"\\\n]*)\"|(?P<word>[a-z][A-Za-z0-9_@]*)")
 _DOT = re.compile(r"\.(?=[\x00-\x20%]|\Z)")
 
@@ -161,37 +161,39 @@ _DOT = re.compile(r"\.(?=[\x00-\x20%]|\Z)")
 def parse(text: str) -> list[str]:
     """Parse the distinct hosts as ``file:consult/1`` does: each is an atom or a string, followed by a dot.
 
-    :raises DiscoveryError: it is not a list of hosts, or has one in two spellings, of which each would make nodes of
-        its own. The text names the line and does not show its content, since a wrong file may contain a secret.
+    :raises DiscoveryError: the text is not a list of hosts, or spells one host in two ways, which would duplicate its
+        nodes. The message gives the line number but not the content, because a wrong file may contain a secret.
     """
     hosts: dict[str, str] = {}
     places: dict[str, int] = {}
-    at = _skip(text, 0)
-    while at < len(text):
-        host = _HOST.match(text, at)
+    offset = _skip_whitespace(text, 0)
+    while offset < len(text):
+        host = _HOST.match(text, offset)
         if host is None:
-            raise DiscoveryError(f"{_line(text, at)}: expected the name of a host such as 'a.example.net' in quotes")
-        dot = _DOT.match(text, _skip(text, host.end()))
+            raise DiscoveryError(f"{_line(text, offset)}: expected a quoted host name such as 'a.example.net'")
+        dot = _DOT.match(text, _skip_whitespace(text, host.end()))
         if dot is None:
-            raise DiscoveryError(f"{_line(text, at)}: the name is not followed by a dot, or is not in quotes")
+            raise DiscoveryError(f"{_line(text, offset)}: the name is not followed by a dot, or is not in quotes")
         name = host[str(host.lastgroup)]
         try:
             check_node_name(NAME, f"name@{name}")
         except OptionError:
-            raise DiscoveryError(f"{_line(text, at)}: this is not the name of a host") from None
+            raise DiscoveryError(f"{_line(text, offset)}: invalid host name") from None
         key = same_text(name)
-        places.setdefault(key, at)
+        places.setdefault(key, offset)
         if hosts.setdefault(key, name) != name:
             other = _line(text, places[key])
-            raise DiscoveryError(f"{_line(text, at)}: this is the host of {other} in another spelling: leave out one")
-        at = _skip(text, dot.end())
+            raise DiscoveryError(
+                f"{_line(text, offset)}: duplicates the host on {other} with a different spelling; remove one of them"
+            )
+        offset = _skip_whitespace(text, dot.end())
     return list(hosts.values())
 
 
-def _skip(text: str, at: int) -> int:
-    blanks = _BLANKS.match(text, at)
-    return blanks.end() if blanks else at
+def _skip_whitespace(text: str, offset: int) -> int:
+    blanks = _WHITESPACE_AND_COMMENTS.match(text, offset)
+    return blanks.end() if blanks else offset
 
 
-def _line(text: str, at: int) -> str:
-    return f"line {text.count(chr(10), 0, at) + 1}"
+def _line(text: str, offset: int) -> str:
+    return f"line {text.count(chr(10), 0, offset) + 1}"

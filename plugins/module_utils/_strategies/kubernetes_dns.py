@@ -12,7 +12,7 @@ from .._model.nodes import Discovery
 from .._model.options import Option, StrategyOptions, basename
 from .common.nameservers import RESOLV_CONF, search_domains
 from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, query_records
-from .common.service_names import service_of, virtual_ip, virtual_ip_of
+from .common.service_names import cluster_ip_of, not_headless_message, service_of
 from .dns import discovery_of
 
 OPTIONS = StrategyOptions(
@@ -33,17 +33,17 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     query = service if "." in service else full_name(service, search_domains())
     result = query_records(config, attempt, "config.service", query, config["types"])
     name = service_of(query)
-    address = virtual_ip_of(result, name, config["tcp"]) if name else None
+    address = cluster_ip_of(result, name, config["tcp"]) if name else None
     if name and address:
-        return Discovery.failed([f"config.service: {virtual_ip(name, address)}"])
+        return Discovery.failed([f"config.service: {not_headless_message(name, address)}"])
     return discovery_of(config, result)
 
 
 def full_name(service: str, search: Sequence[str]) -> str:
-    """Complete the name of a Service in this pod's own namespace.
+    """Expand a bare Service name to its full DNS name in this pod's namespace.
 
-    Only ``<namespace>.svc.<cluster domain>`` completes it, which kubelet writes first into a pod's search list. Trying
-    the rest of the list, as a resolver does, could find some other domain's records once the service is gone.
+    Only the search domain ``<namespace>.svc.<cluster domain>`` is used, which kubelet writes first in a pod's search
+    list. Trying the rest of the list, as a resolver does, could find another domain's records once the Service is gone.
     """
     for domain in search:
         labels = domain.split(".")
@@ -51,6 +51,6 @@ def full_name(service: str, search: Sequence[str]) -> str:
             return f"{service}.{domain}"
     raise OptionError(
         "config.service",
-        f"{service!r} is not a full name, and {RESOLV_CONF} is not that of a pod: "
-        f"give '{service}.<namespace>.svc.<cluster domain>'",
+        f"{service!r} is not a fully qualified name, and {RESOLV_CONF} has no Kubernetes search domain; "
+        f"use '{service}.<namespace>.svc.<cluster domain>'",
     )

@@ -29,7 +29,7 @@ OPTIONS = StrategyOptions(
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     """Query the SRV records of the Service.
 
-    :raises OptionError: the options do not give a domain name, or a nameserver is not an address.
+    :raises OptionError: the options do not form a valid domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
     query = f"{config['service']}.{config['namespace']}.svc.{config['cluster_domain']}"

@@ -29,15 +29,17 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     """List the nodes in the local epmd.
 
     :raises OptionError: ``node_host`` cannot be the host part of a node name.
-    :raises DiscoveryError: epmd isn't there, or what answers is not epmd.
+    :raises DiscoveryError: epmd is not running, or another service listens on its port.
     """
-    # As erl -sname does it.
+    # The default is the short host name, as with erl -sname.
     host = config["node_host"] or socket.gethostname().partition(".")[0]
     check_node_name("config.node_host", f"name@{host}")
     try:
         registered = asyncio.run(epmd.names(_ADDRESS, config["epmd_port"], config["timeout"]))
     except UnreachableError as error:
-        raise DiscoveryError(f"{error}: check that a node runs here, and config.epmd_port") from error
+        raise DiscoveryError(
+            f"{error}: check that an Erlang node runs on this machine and that config.epmd_port is correct"
+        ) from error
     nodes, left_out = nodes_of(host, _ADDRESS, registered)
     return Discovery.partial(nodes, left_out) if left_out else Discovery.complete(nodes)
 
@@ -46,9 +48,9 @@ def nodes_of(host: str, address: str, registered: Iterable[tuple[str, int]]) -> 
     """Turn the entries of one epmd into nodes.
 
     :param host: the part after the ``@`` of each name.
-    :param address: the address of the epmd, and so of its nodes.
+    :param address: the address of the epmd, which is also the address of its nodes.
     :param registered: each name without its host, and the distribution port.
-    :returns: the nodes by name; and why a name gave none, or stands for several.
+    :returns: the nodes sorted by name, and a reason for each name that is invalid or registered twice.
     """
     nodes: list[Node] = []
     left_out: list[str] = []
@@ -62,9 +64,7 @@ def nodes_of(host: str, address: str, registered: Iterable[tuple[str, int]]) -> 
             left_out.append(f"epmd: {error.problem}")
             continue
         if len(dist_ports) > 1:
-            left_out.append(
-                f"epmd: {len(dist_ports)} nodes share the name {base!r}, and nodes with one name count as one node"
-            )
+            left_out.append(f"epmd: {len(dist_ports)} nodes share the name {base!r}, so they would count as one node")
         # A restart changes the port, so drivers still query epmd first.
         nodes.append(
             Node(name, address, attributes={"port": dist_ports[0]}, port=port_of(dist_ports[0]), port_is_hint=True)

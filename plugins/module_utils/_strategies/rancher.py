@@ -37,24 +37,24 @@ OPTIONS = StrategyOptions(
 
 _PATH = "/latest/self/service"
 _MAX_BYTES = 32 * 1024 * 1024
-_REDIRECTED = "; a redirect is not followed, since the service tells by who asks which containers are meant"
+_REDIRECTED = "; redirects are not followed, because the metadata service identifies the caller by its address"
 _HINTS = {
     **dict.fromkeys((301, 302, 303, 307, 308), _REDIRECTED),
-    404: "; it knows the service only of those who ask from a container in Rancher's managed network",
+    404: "; the request must come from a container in Rancher's managed network",
 }
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     """Query the metadata service.
 
-    :param attempt: has no effect: there is one metadata service.
+    :param attempt: ignored, because there is only one metadata service.
     :raises OptionError: ``host`` is not a URL of a metadata service.
-    :raises DiscoveryError: it gives no answer, or not that of a metadata service.
+    :raises DiscoveryError: the metadata service is unreachable, or its response is invalid.
     """
     _check_host(config["host"])
     url = config["host"].rstrip("/") + _PATH
     try:
-        return parse(config["node_basename"], _decode_json(_RancherExchange(url).body(config["timeout"])))
+        return parse(config["node_basename"], _decode_json(_MetadataRequest(url).body(config["timeout"])))
     except DiscoveryError as error:
         raise DiscoveryError(f"{url}: {error}") from None
 
@@ -66,7 +66,7 @@ def _check_host(host: str) -> None:
     except ValueError:
         is_url = False
     if "@" in host:
-        raise OptionError("config.host", "has a user in it, and the metadata service knows none")
+        raise OptionError("config.host", "contains a user name, which the metadata service does not support; remove it")
     if not is_url or not re.fullmatch(r"[!-~]+", host) or "?" in host or "#" in host:
         raise OptionError("config.host", f"{host!r} is not a URL such as 'http://rancher-metadata'")
 
@@ -76,14 +76,14 @@ def _decode_json(body: bytes) -> Any:
         return json.loads(body)
     except (ValueError, RecursionError):
         raise DiscoveryError(
-            f"the answer is not JSON ({len(body)} bytes): is this Rancher's metadata service?"
+            f"the response is not JSON ({len(body)} bytes); check that config.host is Rancher's metadata service"
         ) from None
 
 
-class _RancherExchange:
-    """One request and its answer.
+class _MetadataRequest:
+    """One HTTP request to Rancher's metadata service.
 
-    It uses no proxy and follows no redirect: the service derives from the client's address which containers are meant.
+    It uses no proxy and follows no redirect, because the service selects the containers by the client's address.
     """
 
     def __init__(self, url: str) -> None:
@@ -91,19 +91,20 @@ class _RancherExchange:
         self._sock: Optional[socket.socket] = None
 
     def body(self, timeout: float) -> bytes:
-        """
-        :raises DiscoveryError: there is no complete answer in so many seconds, or it is not 200.
+        """Send the request and return the response body.
+
+        :raises DiscoveryError: the response is incomplete after ``timeout`` seconds, or its status is not 200.
         """
         try:
             return within(timeout, lambda: self._request(timeout), self._abort)
         except (TimeoutError, socket.timeout):
-            raise DiscoveryError(f"no complete answer within {timeout:g} s (config.timeout)") from None
+            raise DiscoveryError(f"no complete response within {timeout:g} s (config.timeout)") from None
         except http.client.IncompleteRead:
-            raise DiscoveryError("the answer is cut off") from None
+            raise DiscoveryError("the response is truncated") from None
         except http.client.HTTPException as error:
-            raise DiscoveryError(f"what answers does not speak HTTP ({type(error).__name__})") from None
+            raise DiscoveryError(f"the response is not valid HTTP ({type(error).__name__})") from None
         except UnicodeError:
-            raise DiscoveryError("this is not the name of a host; check config.host") from None
+            raise DiscoveryError("invalid host name; check config.host") from None
         except OSError as error:
             raise DiscoveryError(f"{error.strerror or error}; check config.host") from None
 
@@ -117,7 +118,7 @@ class _RancherExchange:
                 return _read_body(response)
 
     def _abort(self) -> None:
-        """Wake the thread, should it still wait for a byte."""
+        """Shut down the socket, to unblock the thread if it is still reading."""
         if self._sock is not None:
             with contextlib.suppress(OSError):
                 self._sock.shutdown(socket.SHUT_RDWR)
@@ -128,8 +129,8 @@ def _read_body(response: http.client.HTTPResponse) -> bytes:
         raise DiscoveryError(f"answered {response.status}{_HINTS.get(response.status, '')}")
     body = response.read(_MAX_BYTES + 1)
     if len(body) > _MAX_BYTES:
-        raise DiscoveryError(f"the answer is larger than {_MAX_BYTES >> 20} MiB")
-    # A read of so many bytes does not tell that the answer ended before its length.
+        raise DiscoveryError(f"the response is larger than {_MAX_BYTES >> 20} MiB")
+    # read(n) does not raise if the body is shorter than its Content-Length.
     missing: Optional[int] = response.length
     if missing:
         raise http.client.IncompleteRead(body, missing)
@@ -139,7 +140,7 @@ def _read_body(response: http.client.HTTPResponse) -> bytes:
 _STOPPED = "stopped"
 _STOPPING = "stopping"
 _RUNNING = ("running", "updating-running")
-# Null is the health of a container without a health check.
+# A container without a health check has the health state null.
 _HEALTHY = (None, "healthy", "updating-healthy")
 _ATTRIBUTES = ("name", "uuid", "host_uuid", "state", "health_state")
 
@@ -147,15 +148,15 @@ _ATTRIBUTES = ("name", "uuid", "host_uuid", "state", "health_state")
 def parse(basename: Optional[str], service: Any) -> Discovery:
     """Turn the containers of a service into a discovery.
 
-    :param service: the decoded answer to ``self/service``.
-    :raises DiscoveryError: it is not a service, or all of its containers are stopped.
+    :param service: the decoded response to ``self/service``.
+    :raises DiscoveryError: the response is not a service, or all of its containers are stopped.
     """
     nodes: list[Node] = []
     problems: list[str] = []
     for container in _not_stopped(service):
         try:
             nodes.append(_node(basename, container))
-        except _Unusable as problem:
+        except _UnusableContainer as problem:
             problems.append(str(problem))
     nodes, shared = _deduplicate(nodes)
     problems += shared
@@ -165,32 +166,30 @@ def parse(basename: Optional[str], service: Any) -> Discovery:
 
 
 def _deduplicate(nodes: Sequence[Node]) -> tuple[list[Node], list[str]]:
-    """Keep, for each name, the node that is most likely to stay.
+    """Keep one node per name, preferring ready over not ready over terminating.
 
-    :returns: the nodes, and a problem for each name that several staying containers share.
+    :returns: the nodes, and a problem for each name that several non-terminating containers share.
     """
     by_name: dict[str, list[Node]] = {}
     for node in nodes:
         by_name.setdefault(node.name, []).append(node)
     shared = []
-    for name, namesakes in by_name.items():
-        namesakes.sort(key=lambda node: NODE_STATES.index(node.state))
-        staying = sum(node.state != TERMINATING for node in namesakes)
-        if staying > 1:
-            shared.append(
-                f"{staying} containers have the address of {name!r}, and nodes with one name count as one node"
-            )
-    return [namesakes[0] for namesakes in by_name.values()], shared
+    for name, same_name in by_name.items():
+        same_name.sort(key=lambda node: NODE_STATES.index(node.state))
+        not_terminating = sum(node.state != TERMINATING for node in same_name)
+        if not_terminating > 1:
+            shared.append(f"{not_terminating} containers have the address of {name!r}, so they would count as one node")
+    return [same_name[0] for same_name in by_name.values()], shared
 
 
-class _Unusable(Exception):
-    """Why a container gives no node."""
+class _UnusableContainer(Exception):
+    """A container cannot be turned into a node. The message gives the reason."""
 
 
 def _not_stopped(service: Any) -> list[Mapping[str, Any]]:
     containers = [container for container in _containers(service) if container["state"] != _STOPPED]
     if not containers:
-        raise DiscoveryError("the answer has stopped containers only, and the container that asks is running")
+        raise DiscoveryError("the response lists only stopped containers, although the calling container is running")
     return containers
 
 
@@ -198,9 +197,9 @@ def _containers(service: Any) -> list[Mapping[str, Any]]:
     containers = service.get("containers") if isinstance(service, dict) else None
     if not containers:
         # The caller is a container of the service, so a valid list is never empty.
-        raise DiscoveryError("the answer is not a service with containers")
+        raise DiscoveryError("the response is not a service with containers")
     if not isinstance(containers, list) or not all(_is_container(container) for container in containers):
-        raise DiscoveryError("the answer's containers are not what the metadata service has (name, state, ips)")
+        raise DiscoveryError("the response has malformed containers (expected name, state and ips)")
     return containers
 
 
@@ -214,21 +213,19 @@ def _is_container(value: Any) -> bool:
 
 
 def _node(basename: Optional[str], container: Mapping[str, Any]) -> Node:
-    """
-    :raises _Unusable: it has no address that a node can have.
-    """
+    """Convert a container to a node; raise _UnusableContainer if it has no usable address."""
     subject = f"container {str(container.get('name') or container.get('uuid'))[:80]!r} ({container['state'][:80]})"
     ips = container.get("ips")
     if not ips:
-        raise _Unusable(f"{subject} has no address")
+        raise _UnusableContainer(f"{subject} has no address")
     try:
         ip = ip_of(ips[0])
     except ValueError:
-        raise _Unusable(f"{subject}: {ips[0][:80]!r} is not an address") from None
+        raise _UnusableContainer(f"{subject}: {ips[0][:80]!r} is not an address") from None
     address = text_of(ip)
     problem = why_no_host(ip)
     if problem:
-        raise _Unusable(f"{subject}: {address}: {problem}")
+        raise _UnusableContainer(f"{subject}: {address}: {problem}")
     name = name_of("Rancher", basename, address)
     attributes = {f"container_{key}" if key == "name" else key: container.get(key) for key in _ATTRIBUTES}
     port = _only_port(container.get("ports"))

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The entry point of all strategies.
+"""The registry of discovery strategies, and the entry points that poll or watch a source.
 
-A strategy is a module with ``OPTIONS`` and ``discover``, and with ``watch`` if its options say ``watchable``. It
+A strategy is a module with ``OPTIONS`` and ``discover``, and with ``watch`` if its options set ``watchable``. It
 imports third-party libraries inside its functions, so that only the chosen strategy needs them.
 """
 
@@ -53,7 +53,7 @@ def options_of(strategy: str) -> StrategyOptions:
 def discover(source: Source, attempt: int = 0) -> Discovery:
     """Poll the source once. A source that cannot be read gives a failed discovery, never an empty one.
 
-    :param attempt: counts the discoveries of one round, so that each can start with another server.
+    :param attempt: the number of this poll within the round, so that each poll can start with a different server.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     :raises OptionError: an option turns out to be wrong only when it is used.
     """
@@ -64,13 +64,13 @@ def discover(source: Source, attempt: int = 0) -> Discovery:
 
 
 async def watch(source: Source, changed: Callable[[], None], on_message: Callable[[str], None]) -> None:
-    """Report, until cancelled, that the source has changed. The caller then has to discover what it lists now.
+    """Watch the source until cancelled, and report each change. The caller then polls the source for its nodes.
 
-    Both are called in the running loop's thread and must not block.
+    Both callbacks run in the event loop's thread and must not block.
 
-    :param changed: called soon after each change of what the source lists, and whenever one may have been missed, such
-        as when the watch begins: changes between the caller's last discovery and that moment are not reported.
-    :param on_message: called with a line for the user when a trouble begins, and when it is over.
+    :param changed: called soon after each change, and whenever a change may have been missed, such as when the watch
+        starts. Changes between the caller's last poll and that moment are not reported individually.
+    :param on_message: called with a message for the user when the watch fails, and when it recovers.
     :raises OptionError: an option turns out to be wrong.
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     """

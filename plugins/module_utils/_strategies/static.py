@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``static``: the nodes are in the topology itself."""
+"""Strategy ``static``: the nodes are listed in the topology's ``config.nodes``."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ OPTIONS = StrategyOptions(
 )
 
 _KEYS = ("name", "address", "port", "peer_port", "state", "attributes")
-_FORMS = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example.net:2379 or app@10.0.0.1:4371"
+_FORMAT_ADVICE = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example.net:2379 or app@10.0.0.1:4371"
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -37,8 +37,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         node = _node(option, entry, bool(config.get("verbatim")))
         first, place = seen.setdefault(_key(node.name), (node, option))
         if place != option:
-            its = first.name
-            again = "is already" if its == node.name else f"is another spelling of {its!r}, which is already"
+            first_name = first.name
+            again = (
+                "is already" if first_name == node.name else f"is another spelling of {first_name!r}, which is already"
+            )
             port = "" if first.port == node.port else ", with another port: list each node once"
             raise OptionError(option, f"{node.name!r} {again} {place}{port}")
     return Discovery.complete([node for node, _place in seen.values()])
@@ -51,18 +53,18 @@ def _node(option: str, entry: Any, verbatim: bool) -> Node:
 
 
 def _node_of_name(option: str, text: Any, verbatim: bool) -> Node:
-    """Parse a name. A port is part of the name only without an ``@``, where it tells two nodes on one host apart."""
+    """Parse a node from its name. The port stays in a name without ``@``, to distinguish nodes on one host."""
     if not isinstance(text, str):
         check_name(option, text)
     if has_credentials(text):
-        raise OptionError(option, "has a user name or a password: leave them out, and set them in driver_config")
+        raise OptionError(option, "contains a user name or a password; move them to driver_config")
     base, at, place = text.rpartition("@")
     if "://" not in place and not place.startswith("[") and (verbatim or not has_port(place.partition("/")[0])):
         return Node(check_name(option, text), place, port=(endpoint_in(place) or Endpoint(place)).port)
     try:
         endpoint = parse_endpoint(place)
     except ValueError as error:
-        raise OptionError(option, f"{error}: {_FORMS}") from None
+        raise OptionError(option, f"{error}: {_FORMAT_ADVICE}") from None
     name = check_name(option, f"{base}@{endpoint.host}") if at else endpoint.authority
     return Node(name, endpoint.host, port=endpoint.port, scheme=endpoint.scheme)
 
@@ -76,7 +78,7 @@ def _node_of_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> N
         raise OptionError(f"{option}.name", "is required")
     node = _node_of_name(f"{option}.name", given["name"], verbatim)
     if "address" in given:
-        node = _at_address(f"{option}.address", node, given["address"], verbatim)
+        node = _with_address(f"{option}.address", node, given["address"], verbatim)
     node = _with_port(f"{option}.port", node, _port(option, given, "port"))
     state = given.get("state", READY)
     if state not in NODE_STATES:
@@ -87,8 +89,8 @@ def _node_of_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> N
     return node._replace(state=state, attributes=dict(attributes), peer_port=_port(option, given, "peer_port"))
 
 
-def _at_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:
-    """Give a node its address. Other text than an endpoint, such as the path of a socket, is left to the driver."""
+def _with_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:
+    """Set a node's address. An address that is not a host, host:port or URL, such as a socket path, is kept as is."""
     if not isinstance(address, str) or not address.strip():
         raise OptionError(option, f"{address!r} is not an address")
     endpoint = endpoint_in(address)
@@ -98,7 +100,7 @@ def _at_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:
         except ValueError as error:
             raise OptionError(option, f"{error}: write a host, host:port, or a URL without a path") from None
     host, port, scheme = endpoint or Endpoint(address)
-    # Beside an address, a name such as kv:1 may be a mere label.
+    # If the node also has an address, a name such as kv:1 may be only a label, not host:port.
     is_label = node.port is not None and has_port(node.name.rpartition("@")[2]) and not node.scheme
     node = node._replace(address=address if verbatim else host, scheme=scheme or node.scheme, port_is_hint=is_label)
     return _with_port(option, node, port)

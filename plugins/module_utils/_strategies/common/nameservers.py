@@ -30,14 +30,14 @@ RESOLV_CONF = Path("/etc/resolv.conf")
 _MAX_BYTES = 65536
 _RESEND_AFTER = 1.0
 _UDP_PAYLOAD = 1232
-"""The size that passes every common path unfragmented (DNS flag day 2020)."""
+"""The largest UDP payload that is not fragmented on any common network path (DNS flag day 2020)."""
 _EDNS_REFUSALS = ("FORMERR", "SERVFAIL", "NOTIMP", "REFUSED", "BADVERS")
-"""The rcodes with which servers and middleboxes reject EDNS, unless they send nothing or garbage."""
-_UNRELATED = "a message that does not answer this question"
+"""The rcodes with which servers and middleboxes reject EDNS. Others drop the query or send an invalid response."""
+_UNRELATED = "the response does not match the query"
 
 
 class NameserverError(Exception):
-    """A nameserver gave no usable answer. The text says why, and what to do."""
+    """A nameserver returned no usable answer. The message gives the reason and the next step."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class Nameserver:
 
 
 def require_dnspython() -> None:
-    """:raises MissingLibraryError: dnspython is missing or too old."""
+    """Raise MissingLibraryError unless dnspython 2.1 or newer is installed."""
     try:
         from dns.message import ChainTooLong  # new in 2.1
     except ImportError:
@@ -94,7 +94,10 @@ def search_domains() -> list[str]:
 
 
 def _read_resolv_conf(*keywords: str) -> list[list[str]]:
-    """Return the values of each line with one of these keywords. dnspython rejects the file for one malformed line."""
+    """Return the values of the resolv.conf lines that start with one of these keywords.
+
+    dnspython's parser is not used, because it rejects the whole file if one line is malformed.
+    """
     try:
         with RESOLV_CONF.open(encoding="utf-8", errors="replace") as file:
             lines = [line.split() for line in file.read(_MAX_BYTES).splitlines()]
@@ -143,11 +146,13 @@ def exchange(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: 
             return response
         if query is queries[-1]:
             queries = [query]
-    context = "TCP" if tcp else "the UDP answer is truncated, and TCP"
+    context = "TCP" if tcp else "the UDP answer is truncated, and TCP failed"
     try:
         response, _query = _with_edns_fallback(_tcp, server, queries, deadline)
     except OSError as error:
-        raise NameserverError(f"{context}: {_reason(error, started)}: open TCP port {server.port} there") from error
+        raise NameserverError(
+            f"{context}: {_reason(error, started)}: open TCP port {server.port} on the nameserver"
+        ) from error
     except NameserverError as error:
         raise NameserverError(f"{context}: {error}") from error
     if response.flags & dns.flags.TC:
@@ -161,7 +166,7 @@ def _with_edns_fallback(
     queries: Sequence[Message],
     deadline: float,
 ) -> tuple[Message, Message]:
-    """Return a response and its query. If the query with EDNS is refused, any response to the plain query wins.
+    """Send the query, without EDNS if the server rejects EDNS, and return the response with the query it answers.
 
     :param queries: the query with EDNS, unless the server is known to reject it, and then the plain query.
     """
@@ -175,7 +180,7 @@ def _with_edns_fallback(
 
 
 def _udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
-    """Send until a response arrives. Other packets are skipped, since anyone can send them.
+    """Send the query over UDP until a valid response arrives. Other packets are skipped: any host can send them.
 
     Both such a packet and a timeout may mean that the server rejects EDNS. A timeout is more often a lost datagram, so
     the first query is repeated once before the queries alternate.
@@ -201,7 +206,7 @@ def _udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tup
                     if is_first and len(queries) > 1:
                         schedule = itertools.cycle(queries[::-1])
                         break
-    raise NameserverError(f"no answer but this: {skipped}") if skipped else socket.timeout()
+    raise NameserverError(f"no valid answer: {skipped}") if skipped else socket.timeout()
 
 
 def _receive(sock: socket.socket, queries: Sequence[Message], timeout: float) -> tuple[Message, Message]:
@@ -250,11 +255,11 @@ def _translated_errors() -> Iterator[None]:
     except dns.exception.Timeout:
         raise socket.timeout from None
     except EOFError:
-        raise NameserverError("it closed the TCP connection before the end of its answer") from None
+        raise NameserverError("the server closed the TCP connection before its answer was complete") from None
     except dns.query.BadResponse:
         raise NameserverError(_UNRELATED) from None
-    except Exception as error:  # whatever the parser trips over, the message is garbage
-        raise NameserverError(f"data that is not a DNS message ({type(error).__name__})") from error
+    except Exception as error:  # any parser error means that the message is malformed
+        raise NameserverError(f"the response is not a DNS message ({type(error).__name__})") from error
 
 
 def _reason(error: OSError, started: float) -> str:

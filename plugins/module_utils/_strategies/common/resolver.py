@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cautious resolver: no cache, no search list, and every doubtful response counts as a failure.
+"""A DNS resolver for discovery: no cache, no search list, and any doubtful response counts as a failure.
 
-A nameserver gives either the records, which may be none (NOERROR without data, RFC 2308 section 2.2), or a reason why
-its response is no answer. After a reason the next nameserver is queried. NXDOMAIN is such a reason: a zone that is not
-loaded yet, and a mistyped name, look just like a cluster without members.
+A query to a nameserver either returns records, possibly none (NOERROR without data, RFC 2308 section 2.2), or fails, in
+which case the next nameserver is queried. NXDOMAIN is a failure: otherwise a zone that is not loaded yet, or a mistyped
+name, would look like a cluster without members.
 
 dnspython's own resolver is not used with a search list: it stops at the first domain in which the name exists, even
 without an address, so that one wildcard record in an earlier domain would hide all members.
@@ -41,17 +41,17 @@ _EXTENDED_ERROR = 15
 _STALE_CODES = (3, 19)
 """The extended errors Stale Answer and Stale NXDOMAIN Answer (RFC 8914)."""
 _OPTIONAL_TIMEOUT = 1.0
-"""The timeout, in seconds, of a query that a discovery can do without."""
-_REFRESHED_AFTER = 1.0
+"""The timeout, in seconds, of an extra query whose failure does not fail the discovery."""
+_CACHE_REFRESH_DELAY = 1.0
 """Seconds that a cache usually needs to refresh the records after it served a stale answer."""
 _BIND_RECORD_LIMIT = 100
-"""Records of one type at a name: ``max-records-per-type`` of BIND 9.18.28 and newer, unless it is set."""
+"""The default limit on records of one type per name in BIND 9.18.28 and newer (``max-records-per-type``)."""
 _MAX_ALIASES = 16
 _ALIAS_LOOP = f"more than {_MAX_ALIASES} CNAMEs in a row: the aliases form a loop"
 _RCODE_ADVICE = {
-    "NXDOMAIN": "the name does not exist there: check its spelling, it is taken as a full name",
-    "REFUSED": "it does not serve this name to this machine: check config.nameservers",
-    "SERVFAIL": "it could not resolve the name: look at its log",
+    "NXDOMAIN": "the name does not exist; check its spelling and that it is fully qualified",
+    "REFUSED": "the server does not serve this name to this machine; check config.nameservers",
+    "SERVFAIL": "the server could not resolve the name; check its log",
 }
 
 
@@ -66,7 +66,7 @@ class Srv(NamedTuple):
 
 @dataclass(frozen=True)
 class RecordsAnswer:
-    """The distinct records of one type. Names end with a dot, as in a zone file.
+    """The distinct DNS records of one type for a name. Names end with a dot, as in a zone file.
 
     ``addresses``: the addresses in the additional section by lower-case name, IPv4 first. ``ttl``: the lowest TTL in
     seconds, aliases included. ``cache_ttl``: the lowest TTL of the records alone; a cache may repeat them for that
@@ -80,7 +80,7 @@ class RecordsAnswer:
 
 
 class Alias(NamedTuple):
-    """The name at the end of the aliases in a response without records, and their least TTL in seconds."""
+    """The target of a CNAME chain in a response that has no records for it, and the chain's lowest TTL in seconds."""
 
     target: str
     ttl: int
@@ -91,14 +91,14 @@ class NoSuchName(NameserverError):
 
 
 class Failure(NamedTuple):
-    """Why a nameserver gave no answer."""
+    """A nameserver that returned no usable answer, and its error."""
 
     server: Nameserver
     error: NameserverError
 
 
 class Received(NamedTuple):
-    """An answer, its server, and its arrival on ``time.monotonic``. For ``from_source`` see :class:`Answered`."""
+    """A DNS answer with its server and arrival time (``time.monotonic``). For ``from_source`` see :class:`Answered`."""
 
     answer: RecordsAnswer
     server: Nameserver
@@ -108,7 +108,7 @@ class Received(NamedTuple):
 
 @dataclass(frozen=True)
 class QueryResult:
-    """The answers by type, the reasons why a type has none, the queried name, and the deadline of the discovery."""
+    """The result of querying a name for several record types: the answers by type, and why other types failed."""
 
     answers: Mapping[str, RecordsAnswer]
     reasons: tuple[str, ...]
@@ -117,10 +117,12 @@ class QueryResult:
     deadline: float = 0.0
 
     def discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
-        """Build the discovery: partial if a type or a record was left out, and failed if no node remains then.
+        """Build the discovery from the nodes.
 
-        :param nodes: the nodes that the records stand for.
-        :param left_out: why some records stand for no node.
+        If a query failed or a record was skipped, it is partial, or failed if there are no nodes.
+
+        :param nodes: the nodes built from the records.
+        :param left_out: the reasons why records were skipped.
         """
         reasons = [*self.reasons, *left_out]
         if reasons and not nodes:
@@ -130,9 +132,9 @@ class QueryResult:
         return replace(found, ttl=min(ttls, default=None), answers=self._answered(), notes=self._notes())
 
     def query_optional(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
-        """Send a further query to the nameserver that answered a type.
+        """Send an extra query to the nameserver that answered the record type ``answered``.
 
-        :returns: the data of its records, none if it does not answer within a second and before the deadline.
+        :returns: the record data; empty if there is no answer within a second or by the discovery's deadline.
         """
         import dns.name
 
@@ -144,9 +146,12 @@ class QueryResult:
         return received.answer.records
 
     def _answered(self) -> tuple[Answered, ...]:
-        """The answers that a cache may repeat. Caches keep for hours that there are no AAAA next to the A. That proves
-        nothing about nodes that left, so an answer without records counts only if there is no other. It is a question
-        of its own, since its time to live is not that of the records."""
+        """List the answers that a DNS cache may repeat, with their TTLs.
+
+        An empty answer is included only if all answers are empty: caches remember for hours that a name with A records
+        has no AAAA records, which proves nothing about nodes that left. An empty answer gets its own question key,
+        because its TTL differs from the TTL of the records.
+        """
         holds_records = any(found.answer.records for found in self.received.values())
         what = "" if holds_records else ", no records"
         return tuple(
@@ -163,9 +168,9 @@ class QueryResult:
 
     def _notes(self) -> tuple[str, ...]:
         return tuple(
-            f"DNS query {self.name} {rdtype}: {len(answer.records)} records are close to a server's limit: with its"
-            f" defaults BIND keeps the whole old zone when a name gets more than {_BIND_RECORD_LIMIT} of one type, and"
-            " only its log says so: see that every server of the zone takes more (max-records-per-type)"
+            f"DNS query {self.name} {rdtype}: {len(answer.records)} records are close to a server's limit. By default,"
+            f" BIND keeps serving the old zone when a name has more than {_BIND_RECORD_LIMIT} records of one type, and"
+            " reports this only in its log. Check max-records-per-type on every server of the zone"
             for rdtype, answer in self.answers.items()
             if len(answer.records) >= _BIND_RECORD_LIMIT
         )
@@ -174,9 +179,9 @@ class QueryResult:
 def query_records(
     config: Mapping[str, Any], attempt: int, option: str, query: str, types: Sequence[str]
 ) -> QueryResult:
-    """Query all types concurrently, within ``timeout`` seconds in total.
+    """Query a name for all given record types concurrently, within ``config.timeout`` seconds in total.
 
-    :param option: the option that has the ``query``, for the error text.
+    :param option: the option that ``query`` came from, for error messages.
     :raises OptionError: the query is not a domain name, or a nameserver is not an address.
     :raises MissingLibraryError: dnspython is missing.
     """
@@ -209,22 +214,21 @@ def query_records(
 
 
 def _describe(rdtype: str, failure: Failure, received: Mapping[str, Received]) -> str:
-    """Describe a failure. By RFC 8020 a name exists for all types or for none; some servers violate that."""
+    """Describe a nameserver's failure, with advice if it returned NXDOMAIN for only one type (violating RFC 8020)."""
     other = next((one for one, found in received.items() if found.answer.records), None)
     if not isinstance(failure.error, NoSuchName) or other is None:
         return f"nameserver {failure.server}: {failure.error}"
-    same = received[other].server == failure.server
-    who, it = ("it", "") if same else (f"nameserver {received[other].server}", "this one ")
     return (
-        f"nameserver {failure.server}: NXDOMAIN: {who} answered {other} for this name and {it}says that the name does"
-        f" not exist for {rdtype}: where all nodes have {other} records, set config.types to [{other}]"
+        f"nameserver {failure.server}: NXDOMAIN: the name does not exist for {rdtype}, although nameserver"
+        f" {received[other].server} returned {other} records for it; if all nodes have {other} records, set"
+        f" config.types to [{other}]"
     )
 
 
 def _query_servers(
     servers: Sequence[Nameserver], name: Name, rdtype: str, deadline: float, tcp: bool
 ) -> Union[Received, Sequence[Failure]]:
-    """Return the first answer, or why each server gave none. The servers share the remaining time equally."""
+    """Try the nameservers in order, each with an equal share of the time; return the first answer or all failures."""
     failures = []
     for index, server in enumerate(servers):
         now = time.monotonic()
@@ -245,18 +249,21 @@ def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float
         found = interpret(response)
         ttls.append(found.ttl or 0)
         if isinstance(found, RecordsAnswer):
-            return Received(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_source(response))
+            return Received(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_authoritative(response))
         name = dns.name.from_text(found.target)
     raise NameserverError(_ALIAS_LOOP)
 
 
 def _query_fresh(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Message:
     response = exchange(server, name, rdtype, deadline, tcp)
-    if _is_stale(response) and time.monotonic() + _REFRESHED_AFTER < deadline:
-        time.sleep(_REFRESHED_AFTER)
+    if _is_stale(response) and time.monotonic() + _CACHE_REFRESH_DELAY < deadline:
+        time.sleep(_CACHE_REFRESH_DELAY)
         response = exchange(server, name, rdtype, deadline, tcp)
     if _is_stale(response):
-        raise NameserverError("an answer that has expired: it cannot ask the zone's own nameservers, look at its log")
+        raise NameserverError(
+            "the cached answer has expired, and the server cannot reach the zone's authoritative nameservers; check"
+            " its log"
+        )
     return response
 
 
@@ -269,7 +276,7 @@ def _is_stale(response: Message) -> bool:
 def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
     """Return the answer in a response, or the alias to follow if the response ends at a CNAME.
 
-    :raises NameserverError: the response proves nothing about the records.
+    :raises NameserverError: the response is an error, a referral or a CNAME loop.
     """
     import dns.rcode
     import dns.rdatatype
@@ -277,7 +284,7 @@ def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
     rcode = dns.rcode.to_text(response.rcode())
     if rcode != "NOERROR":
         kind = NoSuchName if rcode == "NXDOMAIN" else NameserverError
-        raise kind(f"{rcode}: {_RCODE_ADVICE.get(rcode, 'it does not answer such a query')}")
+        raise kind(f"{rcode}: {_RCODE_ADVICE.get(rcode, 'the server rejected the query')}")
     name, rdtype = response.question[0].name, dns.rdatatype.to_text(response.question[0].rdtype)
     ttls: list[int] = []
     while not (rrsets := _select(response.answer, rdtype, name)):
@@ -289,20 +296,20 @@ def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
         ttls.append(aliases[0].ttl)
         name = aliases[0][0].target
     if rrsets:
-        records = tuple(dict.fromkeys(_plain(rdtype, rdata) for rrset in rrsets for rdata in rrset))
+        records = tuple(dict.fromkeys(_record_data(rdtype, rdata) for rrset in rrsets for rdata in rrset))
         ttl = min(rrset.ttl for rrset in rrsets)
         return RecordsAnswer(records, _additional_addresses(response), min([ttl, *ttls]), ttl)
     if ttls:
         return Alias(name.to_text().lower(), min(ttls))
     if _is_referral(response):
-        raise NameserverError("no data, only the advice to ask elsewhere: name a recursive nameserver")
+        raise NameserverError("the response is only a referral; set config.nameservers to a recursive nameserver")
     # RFC 2308 section 5; without an SOA record, the default of other resolvers.
     ttl = min((min(soa.ttl, soa[0].minimum) for soa in _select(response.authority, "SOA")), default=300)
     return RecordsAnswer((), ttl=ttl, cache_ttl=ttl)
 
 
 def _select(section: Sequence[RRset], rdtype: str, owner: Optional[Name] = None) -> list[RRset]:
-    """Return the RRsets of class IN that have this type, and this owner if one is received."""
+    """Return the RRsets of class IN that have this type and, if given, this owner name."""
     import dns.rdataclass
     import dns.rdatatype
 
@@ -310,7 +317,7 @@ def _select(section: Sequence[RRset], rdtype: str, owner: Optional[Name] = None)
     return [rrset for rrset in section if (rrset.rdclass, rrset.rdtype) == wanted and owner in (None, rrset.name)]
 
 
-def _plain(rdtype: str, rdata: Any) -> Union[str, Srv]:
+def _record_data(rdtype: str, rdata: Any) -> Union[str, Srv]:
     """Return the data of an SRV record as an :class:`Srv`, and an address or a name as text."""
     if rdtype == "SRV":
         return Srv(rdata.priority, rdata.weight, rdata.port, rdata.target.to_text())
@@ -318,7 +325,7 @@ def _plain(rdtype: str, rdata: Any) -> Union[str, Srv]:
 
 
 def _is_referral(response: Message) -> bool:
-    """Return True if an empty response comes from a server that could not have had the data."""
+    """Return True if an empty response is a referral rather than proof that there are no records."""
     import dns.flags
 
     if response.flags & dns.flags.AA or _select(response.authority, "SOA"):
@@ -326,7 +333,7 @@ def _is_referral(response: Message) -> bool:
     return not response.flags & dns.flags.RA or bool(_select(response.authority, "NS"))
 
 
-def _is_source(response: Message) -> bool:
+def _is_authoritative(response: Message) -> bool:
     """Return True if the zone's own nameserver responded. CoreDNS sets AA on cached responses too, but keeps RA."""
     import dns.flags
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names of Services in Kubernetes' DNS, and how it shows that one is not headless.
+"""Recognizes Kubernetes Service names in DNS, and detects Services that are not headless.
 
 https://github.com/kubernetes/dns/blob/master/docs/specification.md: the SRV and PTR records of a headless Service lead
 to ``<endpoint>.<service>.<namespace>.svc.<zone>`` (sections 2.4.2 and 2.4.3), those of a ClusterIP Service to the name
@@ -18,17 +18,18 @@ from .resolver import QueryResult
 
 
 def service_of(query: str) -> Optional[str]:
-    """The name of the Service in ``[_<port>._<protocol>.]<service>.<namespace>.svc.<zone>``, None for another name."""
+    """Extract the Service name from ``[_<port>._<protocol>.]<service>.<namespace>.svc.<zone>``, or return None."""
     labels = same_text(query).split(".")
     while labels and labels[0].startswith("_"):
         del labels[0]
     return ".".join(labels) if len(labels) > 3 and labels[2] == "svc" else None
 
 
-def virtual_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]:
-    """The ClusterIP of a Service, if it has at most one address in each family and the nameserver confirms it.
+def cluster_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]:
+    """Return the ClusterIP of a Service that is not headless, or None.
 
-    The nameserver is asked for the name of the address. If it does not answer that, the result is None.
+    An address is a ClusterIP if the Service has at most one address per family and the address's PTR record is the
+    Service's name. If the PTR query fails, the result is None.
     """
     found = {rdtype: answer.records for rdtype, answer in result.answers.items() if answer.records}
     if any(len(addresses) > 1 for addresses in found.values()):
@@ -40,7 +41,7 @@ def virtual_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]
     return None
 
 
-def virtual_ip(service: str, address: Optional[str] = None) -> str:
-    """The reason for a Service that is not headless."""
+def not_headless_message(service: str, address: Optional[str] = None) -> str:
+    """Return the error message for a Service that is not headless."""
     where = f"{service} at {address}" if address else service
     return f"{where} is a ClusterIP Service (a virtual IP): use its headless Service, which has clusterIP: None"

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Collects the heartbeats of ``gossip``, within limits, since anybody can send packets.
+"""Collects gossip heartbeats into a discovery, with limits, because any host can send packets.
 
-There are limits on the packets that are read from one sender each second, on the names that are accepted from one
-sender and from all, and on the senders that are remembered. Everything above a limit makes the discovery partial.
+The limits cover packets per sender per second, node names per sender and in total, and the number of senders tracked.
+Exceeding a limit makes the discovery partial.
 """
 
 from __future__ import annotations
@@ -16,26 +16,26 @@ from ..._model.errors import DiscoveryError
 from ..._model.nodes import Discovery, Node
 from .packet import NodeOf, UnreadableError
 
-MAX_PACKETS_A_SECOND = 1000
-"""The most packets from one address and port. A node sends one in two and a half seconds."""
-MAX_NAMES_OF_ONE = 256
+MAX_PACKETS_PER_SECOND = 1000
+"""The rate limit per source address and port. A libcluster node sends a packet every 2.5 seconds on average."""
+MAX_NAMES_PER_SENDER = 256
 MAX_NAMES = 4096
 MAX_SENDERS = 4096
-_MAX_SENDERS_OF_ONE = 8
-_SHOWN = 3
+_MAX_SENDERS_PER_NAME = 8
+_MAX_SENDERS_SHOWN = 3
 
-_TOO_OFTEN = f"not read, since one sender sent more than {MAX_PACKETS_A_SECOND} in a second"
-_TOO_MANY_OF_ONE = f"left out, since one sender sent more than {MAX_NAMES_OF_ONE} names"
-_TOO_MANY = f"left out, since there were more than {MAX_NAMES} names"
-_SILENCE = (
-    "no packet came at all; check config.port, config.multicast_addr and config.multicast_if, whether this machine is"
-    " in the nodes' network, and what the nodes' multicast_ttl and firewalls let through"
+_RATE_LIMITED = f"ignored, because one sender sent more than {MAX_PACKETS_PER_SECOND} packets per second"
+_TOO_MANY_NAMES_FROM_SENDER = f"ignored, because one sender sent more than {MAX_NAMES_PER_SENDER} names"
+_TOO_MANY_NAMES = f"ignored, because there were more than {MAX_NAMES} names"
+_NO_PACKETS = (
+    "no packet arrived; check config.port, config.multicast_addr and config.multicast_if, that this machine is"
+    " in the nodes' network, the nodes' multicast_ttl, and firewalls"
 )
 
 
 @dataclass
-class _Packets:
-    """The packets that were left out for the same reason."""
+class _IgnoredPackets:
+    """The count and the senders of packets that were ignored for the same reason."""
 
     count: int = 0
     senders: set[str] = field(default_factory=set)
@@ -47,58 +47,62 @@ class _Packets:
 
     def __str__(self) -> str:
         packets = "1 packet" if self.count == 1 else f"{self.count} packets"
-        shown = ", ".join(sorted(self.senders)[:_SHOWN])
+        shown = ", ".join(sorted(self.senders)[:_MAX_SENDERS_SHOWN])
         number = len(self.senders)
-        if number <= _SHOWN:
+        if number <= _MAX_SENDERS_SHOWN:
             return f"{packets} from {shown}"
         at_least = "at least " if number == MAX_SENDERS else ""
         return f"{packets} from {at_least}{number} senders ({shown}, …)"
 
 
 class HeartbeatCollector:
-    """:param node_of: parses a packet to the name of its sender."""
+    """Builds a discovery from gossip packets. ``node_of`` extracts the sending node's name from a packet."""
 
     def __init__(self, node_of: NodeOf) -> None:
         self._node_of = node_of
         self._senders_by_name: dict[str, set[str]] = {}
         self._names_by_sender: dict[str, int] = {}
-        self._doubts: dict[str, _Packets] = {}
+        self._ignored: dict[str, _IgnoredPackets] = {}
         self._second: Optional[int] = None
         self._this_second: dict[tuple[str, int], int] = {}
 
     def collect(self, packet: bytes, address: str, port: int, now: float) -> None:
-        """Process one packet.
+        """Record the node that a packet announces, or the reason why the packet is ignored.
 
         :param address: the sender's address; ``port`` is its port.
         :param now: seconds, on any clock.
         """
-        if self._is_too_often((address, port), now):
-            self._doubt(_TOO_OFTEN, address)
+        if self._exceeds_rate_limit((address, port), now):
+            self._ignore(_RATE_LIMITED, address)
             return
         try:
             name = self._node_of(packet)
         except UnreadableError as error:
-            self._doubt(error.reason, address)
+            self._ignore(error.reason, address)
             return
         self._add_name(name, address)
 
     def discovery(self, where: str, seconds: float, dropped: int) -> Discovery:
+        """Build the discovery from the packets collected so far.
+
+        :param where: describes the address that was listened on.
+        :param seconds: how long the listener ran.
+        :param dropped: the number of packets that the kernel dropped before they were read.
+        :raises DiscoveryError: no heartbeat was received.
         """
-        :param where: the channel that was listened on, and ``seconds`` is for how long.
-        :param dropped: how many packets the system dropped before they were read.
-        :raises DiscoveryError: there was no heartbeat.
-        """
-        reasons = [f"{packets}: {reason}" for reason, packets in sorted(self._doubts.items())]
+        reasons = [f"{packets}: {reason}" for reason, packets in sorted(self._ignored.items())]
         reasons += [
-            f"{name!r} was heard from {len(senders)} addresses ({', '.join(sorted(senders)[:_SHOWN])}"
-            f"{', …' if len(senders) > _SHOWN else ''}): several nodes with one name, unless its host has all of them"
+            f"{name!r} was heard from {len(senders)} addresses ({', '.join(sorted(senders)[:_MAX_SENDERS_SHOWN])}"
+            f"{', …' if len(senders) > _MAX_SENDERS_SHOWN else ''}): several nodes may be using this name"
             for name, senders in sorted(self._senders_by_name.items())
             if len(senders) > 1
         ]
         if dropped:
-            reasons.append(f"{dropped} packets came faster than they could be read and were lost")
+            reasons.append(f"{dropped} packets were dropped because they arrived faster than they could be read")
         if not self._senders_by_name:
-            raise DiscoveryError(f"no node was heard in {seconds:g} s on {where}: {'; '.join(reasons) or _SILENCE}")
+            raise DiscoveryError(
+                f"no heartbeat was received in {seconds:g} s on {where}: {'; '.join(reasons) or _NO_PACKETS}"
+            )
         nodes = [
             Node(name, name.partition("@")[2], attributes={"heard_from": sorted(senders)})
             for name, senders in sorted(self._senders_by_name.items())
@@ -107,29 +111,32 @@ class HeartbeatCollector:
             return Discovery.partial(nodes, reasons, authoritative=False)
         return Discovery.complete(nodes, authoritative=False)
 
-    def _is_too_often(self, sender: tuple[str, int], now: float) -> bool:
-        """Whether the sender is above its limit. A sender is an address with a port: all nodes of a host send from the
-        port of the gossip, and other programs from ports of their own."""
+    def _exceeds_rate_limit(self, sender: tuple[str, int], now: float) -> bool:
+        """Count a packet, and return True if its sender exceeds the rate limit.
+
+        A sender is an address and a port, because all nodes on a host send from the gossip port, while other programs
+        send from other ports.
+        """
         if int(now) != self._second:
             self._second, self._this_second = int(now), {}
         number = self._this_second.get(sender, 0) + 1
         if number > 1 or len(self._this_second) < MAX_SENDERS:
             self._this_second[sender] = number
-        return number > MAX_PACKETS_A_SECOND
+        return number > MAX_PACKETS_PER_SECOND
 
     def _add_name(self, name: str, sender: str) -> None:
         senders = self._senders_by_name.get(name)
         if senders is None:
-            if self._names_by_sender.get(sender, 0) >= MAX_NAMES_OF_ONE:
-                self._doubt(_TOO_MANY_OF_ONE, sender)
+            if self._names_by_sender.get(sender, 0) >= MAX_NAMES_PER_SENDER:
+                self._ignore(_TOO_MANY_NAMES_FROM_SENDER, sender)
                 return
             if len(self._senders_by_name) >= MAX_NAMES:
-                self._doubt(_TOO_MANY, sender)
+                self._ignore(_TOO_MANY_NAMES, sender)
                 return
             self._names_by_sender[sender] = self._names_by_sender.get(sender, 0) + 1
             senders = self._senders_by_name[name] = set()
-        if len(senders) < _MAX_SENDERS_OF_ONE:
+        if len(senders) < _MAX_SENDERS_PER_NAME:
             senders.add(sender)
 
-    def _doubt(self, reason: str, sender: str) -> None:
-        self._doubts.setdefault(reason, _Packets()).add(sender)
+    def _ignore(self, reason: str, sender: str) -> None:
+        self._ignored.setdefault(reason, _IgnoredPackets()).add(sender)

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The socket on which ``gossip`` listens, and the options for it.
+"""Validates the network options of strategy ``gossip`` and opens its listening socket.
 
-The socket is bound to the group or broadcast address itself, not to all addresses. So it only receives what was sent
-there, and a node of libcluster on the same machine and port still gets the packets that are sent to its own address: if
-several sockets share a port, a unicast packet reaches only one of them.
+The socket is bound to the group or broadcast address, not to all addresses, so it receives only packets sent there. A
+libcluster node on the same machine and port therefore keeps receiving its unicast packets, which reach only one of the
+sockets that share a port.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from typing import Any, Mapping, Optional
 
 from ..._model.errors import DiscoveryError, OptionError
 
-_ANY = "0.0.0.0"  # noqa: S104 - what libcluster writes for the system's choice
-# Of <linux/in.h> and <asm-generic/socket.h>; Python has no names for them.
+_ANY = "0.0.0.0"  # noqa: S104 - libcluster's value for the default interface
+# From <linux/in.h> and <asm-generic/socket.h>; Python does not define these constants.
 _IP_MULTICAST_ALL = 49
 _SO_MEMINFO = 55
 _MEMINFO = struct.Struct("=9I")
@@ -30,8 +30,11 @@ _MEMINFO_DROPS = 8
 
 @dataclass(frozen=True)
 class Channel:
-    """The address and port that the nodes send to. ``interface``: the address of the interface on which the group is
-    joined; None for the system's choice, and without a group. ``interface_option``: the option that gave it."""
+    """The multicast group or broadcast address, and the port, to which nodes send heartbeats.
+
+    ``interface``: the address of the interface on which to join the group; None for the default interface and for
+    broadcast. ``interface_option``: the option that set the interface.
+    """
 
     address: str
     port: int
@@ -42,12 +45,13 @@ class Channel:
     def __str__(self) -> str:
         if not self.is_group:
             return f"broadcast address {self.address}, port {self.port}"
-        interface = f"interface {self.interface}" if self.interface else "the system's choice of interface"
+        interface = f"interface {self.interface}" if self.interface else "default interface"
         return f"multicast group {self.address}, port {self.port}, {interface}"
 
 
 def channel_of(config: Mapping[str, Any]) -> Channel:
-    """
+    """Validate the gossip options and return the address, port and interface to listen on.
+
     :raises OptionError: an address is not IPv4 or of the wrong kind, or options contradict each other.
     """
     address = _ipv4(config, "multicast_addr")
@@ -65,7 +69,7 @@ def channel_of(config: Mapping[str, Any]) -> Channel:
         )
     if len(set(interfaces.values())) > 1:
         raise OptionError(
-            "config.if_addr", f"{interfaces['if_addr']!r} is not config.multicast_if: give one of the two"
+            "config.if_addr", f"{interfaces['if_addr']!r} differs from config.multicast_if; set only one of them"
         )
     for option, interface in interfaces.items():
         return Channel(address, config["port"], True, interface, f"config.{option}")
@@ -73,7 +77,7 @@ def channel_of(config: Mapping[str, Any]) -> Channel:
 
 
 def open_socket(channel: Channel) -> socket.socket:
-    """A non-blocking socket that receives what is sent to the channel.
+    """Open a non-blocking UDP socket that receives the channel's heartbeats.
 
     :raises OptionError: this machine cannot listen on an address.
     :raises DiscoveryError: the system refused to open or bind the socket.
@@ -82,7 +86,7 @@ def open_socket(channel: Channel) -> socket.socket:
     try:
         sock.setblocking(False)
         _share_port(sock)
-        _hear_own_groups_only(sock)
+        _receive_joined_groups_only(sock)
         _bind(sock, channel)
         if channel.is_group:
             _join(sock, channel)
@@ -93,7 +97,7 @@ def open_socket(channel: Channel) -> socket.socket:
 
 
 def dropped(sock: socket.socket) -> int:
-    """How many packets the system dropped because they were not read fast enough; 0 where it does not report that."""
+    """Return how many packets the kernel dropped on this socket because its buffer was full; 0 if unknown."""
     if not _is_linux():
         return 0
     try:
@@ -108,7 +112,7 @@ def _ipv4(config: Mapping[str, Any], option: str) -> str:
         return str(ipaddress.IPv4Address(config[option]))
     except ValueError:
         raise OptionError(
-            f"config.{option}", f"{config[option]!r} is not an IPv4 address, and libcluster's gossip supports no other"
+            f"config.{option}", f"{config[option]!r} is not an IPv4 address, and libcluster's gossip supports only IPv4"
         ) from None
 
 
@@ -122,7 +126,7 @@ def _check_broadcast(address: str, interfaces: Mapping[str, str]) -> None:
     for option, interface in interfaces.items():
         raise OptionError(
             f"config.{option}",
-            f"{interface!r} has no effect with config.broadcast_only: leave it out, and name the broadcast address of"
+            f"{interface!r} has no effect with config.broadcast_only: remove it, and set the broadcast address of"
             " that network in config.multicast_addr",
         )
 
@@ -132,16 +136,22 @@ def _is_linux() -> bool:
 
 
 def _share_port(sock: socket.socket) -> None:
-    """As libcluster does. On Linux SO_REUSEADDR is enough, and libcluster sets nothing else there, since its value of
-    SO_REUSEPORT is that of the BSDs and macOS, which ask for it."""
+    """Let the socket share its port with libcluster nodes, using the same socket options as libcluster.
+
+    On Linux SO_REUSEADDR is enough. The BSDs and macOS also need SO_REUSEPORT, and libcluster sets that option by their
+    numeric value, which has no effect on Linux.
+    """
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     if not _is_linux():
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
 
 
-def _hear_own_groups_only(sock: socket.socket) -> None:
-    """Otherwise it receives a group on every interface on which any program of this machine has joined it, from the
-    moment at which it is bound."""
+def _receive_joined_groups_only(sock: socket.socket) -> None:
+    """Restrict the socket to the multicast groups that it joins itself.
+
+    By default, Linux delivers a group's packets from every interface on which any program has joined the group, as soon
+    as the socket is bound.
+    """
     if _is_linux():
         sock.setsockopt(socket.IPPROTO_IP, _IP_MULTICAST_ALL, 0)
 
@@ -152,11 +162,11 @@ def _bind(sock: socket.socket, channel: Channel) -> None:
     except OSError as error:
         if error.errno == errno.EADDRNOTAVAIL and not channel.is_group:
             raise _no_broadcast_address(channel) from error
-        way_out = {
-            errno.EADDRINUSE: ": another program has the port and doesn't share it (SO_REUSEADDR)",
-            errno.EACCES: ": ports below 1024 may be for root alone",
+        advice = {
+            errno.EADDRINUSE: ": another program uses the port and does not share it (SO_REUSEADDR)",
+            errno.EACCES: ": ports below 1024 may require root",
         }.get(error.errno or 0, "")
-        raise DiscoveryError(f"config.port: cannot listen on {channel}: {error.strerror}{way_out}") from error
+        raise DiscoveryError(f"config.port: cannot listen on {channel}: {error.strerror}{advice}") from error
     if not channel.is_group and not _is_broadcast(channel):
         raise _no_broadcast_address(channel)
 
@@ -169,8 +179,10 @@ def _no_broadcast_address(channel: Channel) -> OptionError:
 
 
 def _is_broadcast(channel: Channel) -> bool:
-    """Whether it is a broadcast address. Linux refuses to connect to one without SO_BROADCAST; other systems give no
-    sign of it."""
+    """Return True if the channel's address is a broadcast address, or if that cannot be checked.
+
+    Linux refuses to connect to a broadcast address without SO_BROADCAST. Other systems offer no such test.
+    """
     if not _is_linux():
         return True
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:

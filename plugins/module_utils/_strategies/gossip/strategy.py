@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Strategy ``gossip``: every sender of libcluster's heartbeat is a node.
 
-A listener cannot know which nodes are missing, so it is not authoritative. It sends nothing.
+A listener cannot know which nodes it missed, so its discovery is not authoritative. This strategy sends no packets.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ OPTIONS = StrategyOptions(
         "listen": seconds(6.0),
         "multicast_addr": Option(default="233.252.1.32"),
         "multicast_if": Option(),
-        # For senders, which there is none of here: it is accepted and ignored.
+        # Only senders use this libcluster option, so it is accepted and ignored.
         "multicast_ttl": Option("int", 1, check=_check_ttl),
         "port": port(45892),
         "secret": Option(no_log=True),
@@ -44,11 +44,11 @@ OPTIONS = StrategyOptions(
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """Listen for ``listen`` seconds, however many packets arrive.
+    """Listen for heartbeats for ``config.listen`` seconds, and return the nodes that sent them.
 
     :raises OptionError: an address is malformed, of the wrong kind, or this machine cannot listen on it.
     :raises MissingLibraryError: there is a secret, and cryptography is missing.
-    :raises DiscoveryError: it cannot listen, or received no heartbeat.
+    :raises DiscoveryError: the socket failed, or no heartbeat was received.
     """
     channel = channel_of(config)
     collector = HeartbeatCollector(reader(config["secret"]))
@@ -56,7 +56,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         try:
             _listen(sock, config["listen"], collector)
         except OSError as error:
-            raise DiscoveryError(f"listening on {channel} broke off: {error.strerror}") from error
+            raise DiscoveryError(f"listening on {channel} failed: {error.strerror}") from error
         lost = dropped(sock)
     return collector.discovery(str(channel), config["listen"], lost)
 
@@ -70,7 +70,7 @@ def _listen(sock: socket.socket, seconds: float, collector: HeartbeatCollector) 
             if now >= deadline:
                 return
             try:
-                # One byte more than the maximum, so that a longer packet can be told from one of that size.
+                # Read one byte more than the maximum, to detect oversized packets.
                 packet, (address, port) = sock.recvfrom(MAX_BYTES + 1)
             except BlockingIOError:
                 selector.select(deadline - now)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Merges the endpoints that several objects list for the same pods into nodes. Pure, and independent of their order.
+"""Merges Kubernetes endpoints into one node per pod. Does no I/O, and the result does not depend on input order.
 
 A pod may be listed by several Services, in both address families, and by more than one slice of one Service at a time:
 https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#duplicate-endpoints
@@ -16,14 +16,17 @@ from typing import Iterable, NamedTuple, Optional, Sequence
 from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
 
 _RANK = {READY: 0, NOT_READY: 1, TERMINATING: 2}
-NO_ADDRESSES = "its addresses are names (addressType FQDN), which are not IP addresses"
+FQDN_SLICE_PROBLEM = "an EndpointSlice has host names (addressType FQDN) instead of IP addresses"
 SEVERAL_ADDRESSES = "one pod is listed at several addresses of one family"
 SEVERAL_BASENAMES = "one pod is listed with several basenames (config.node_basename_label)"
 
 
 class Endpoint(NamedTuple):
-    """One address in one object. ``instance``: the pod, or another object that a ``targetRef`` names, or else the
-    address itself; each after its namespace."""
+    """One address listed in an EndpointSlice, Endpoints object or pod.
+
+    ``instance`` identifies its owner as ``<namespace>/<id>``: the pod, another ``targetRef`` object, or else the
+    address itself.
+    """
 
     instance: str
     node: Node
@@ -37,8 +40,8 @@ class Endpoint(NamedTuple):
         return ":" in (self.node.address or "")
 
 
-class Nameless(NamedTuple):
-    """An endpoint that has no name under the option ``mode``. ``problem`` says why, ``where`` names the endpoint."""
+class UnnamedEndpoint(NamedTuple):
+    """An endpoint for which no node name can be built. ``problem`` is the reason; ``where`` identifies the endpoint."""
 
     instance: str
     place: tuple[str, str]
@@ -46,8 +49,8 @@ class Nameless(NamedTuple):
     where: str
 
 
-class Names(NamedTuple):
-    """A slice whose addresses are names. ``service``: its owner; ``selected``: the topology selects that Service."""
+class FqdnSlice(NamedTuple):
+    """An EndpointSlice of addressType FQDN. ``service``: its owner. ``selected``: the topology selects that Service."""
 
     service: tuple[str, str]
     selected: bool
@@ -56,16 +59,16 @@ class Names(NamedTuple):
 
 @dataclass
 class PageContent:
-    """The parsed content of one page.
+    """The endpoints and problems parsed from one page of a list.
 
-    ``services``: namespace and name of each Service that owns an object -> whether one of them has an IP address.
-    ``problems``: problem -> the places where it occurs.
+    ``services`` maps the namespace and name of each owning Service to whether any of its objects has an IP address.
+    ``problems`` maps each problem to the objects in which it occurs.
     """
 
     objects: int = 0
     endpoints: list[Endpoint] = field(default_factory=list)
-    nameless: list[Nameless] = field(default_factory=list)
-    names: list[Names] = field(default_factory=list)
+    nameless: list[UnnamedEndpoint] = field(default_factory=list)
+    names: list[FqdnSlice] = field(default_factory=list)
     services: dict[tuple[str, str], bool] = field(default_factory=dict)
     problems: dict[str, list[str]] = field(default_factory=dict)
 
@@ -73,40 +76,38 @@ class PageContent:
         self.problems.setdefault(what, []).append(where)
 
 
-def services_of(batches: Iterable[PageContent]) -> dict[tuple[str, str], bool]:
-    """``PageContent.services`` over all pages."""
+def services_of(page_contents: Iterable[PageContent]) -> dict[tuple[str, str], bool]:
+    """Combine ``PageContent.services`` of all pages."""
     services: dict[tuple[str, str], bool] = {}
-    for batch in batches:
-        for service, has_addresses in batch.services.items():
+    for page_content in page_contents:
+        for service, has_addresses in page_content.services.items():
             services[service] = has_addresses or services.get(service, False)
     return services
 
 
-def merge(batches: Sequence[PageContent]) -> tuple[list[Node], list[str]]:
-    """
-    :returns: one node for each pod, in the order of their names, and the problems as sentences.
-    """
-    whole = PageContent()
-    for batch in batches:
-        for what, where in batch.problems.items():
-            whole.problems.setdefault(what, []).extend(where)
-    listed = [endpoint for batch in batches for endpoint in batch.endpoints]
-    single, repeated = _grouped(listed, [endpoint.instance for endpoint in listed])
-    kept = [*single, *(one for endpoints in repeated for one in _of_one_instance(endpoints, whole))]
+def merge(page_contents: Sequence[PageContent]) -> tuple[list[Node], list[str]]:
+    """Merge the parsed pages. Return one node per pod, sorted by name, and a message for each problem."""
+    merged = PageContent()
+    for page_content in page_contents:
+        for what, where in page_content.problems.items():
+            merged.problems.setdefault(what, []).extend(where)
+    listed = [endpoint for page_content in page_contents for endpoint in page_content.endpoints]
+    single, repeated = _split_by_key(listed, [endpoint.instance for endpoint in listed])
+    kept = [*single, *(one for endpoints in repeated for one in _merge_instance(endpoints, merged))]
     # Names that differ in case only are one name (RFC 4343).
-    alone, sharing = _grouped(kept, [endpoint.node.name.lower() for endpoint in kept])
+    alone, sharing = _split_by_key(kept, [endpoint.node.name.lower() for endpoint in kept])
     nodes = [endpoint.node for endpoint in alone]
-    nodes += [_of_one_name(endpoints, whole).node for endpoints in sharing]
+    nodes += [_merge_name(endpoints, merged).node for endpoints in sharing]
     nodes.sort(key=attrgetter("name"))
-    _report_nameless(batches, listed, whole)
-    _report_names(batches, whole)
-    return nodes, [_sentence(what, where) for what, where in sorted(whole.problems.items())]
+    _report_nameless(page_contents, listed, merged)
+    _report_fqdn_slices(page_contents, merged)
+    return nodes, [_problem_message(what, where) for what, where in sorted(merged.problems.items())]
 
 
-def _grouped(endpoints: list[Endpoint], keys: Sequence[str]) -> tuple[list[Endpoint], list[list[Endpoint]]]:
-    """
-    :param keys: one for each endpoint.
-    :returns: the endpoints with a unique key, which nearly all have, and the others in groups that share a key.
+def _split_by_key(endpoints: list[Endpoint], keys: Sequence[str]) -> tuple[list[Endpoint], list[list[Endpoint]]]:
+    """Split the endpoints into those with a unique key (nearly all) and groups that share a key.
+
+    :param keys: the key of each endpoint, in the same order.
     """
     if len(set(keys)) == len(keys):
         return endpoints, []
@@ -117,24 +118,27 @@ def _grouped(endpoints: list[Endpoint], keys: Sequence[str]) -> tuple[list[Endpo
     return alone, [group for group in groups.values() if len(group) > 1]
 
 
-def _of_one_instance(endpoints: Sequence[Endpoint], whole: PageContent) -> Sequence[Endpoint]:
-    """One endpoint for each address. There are several only if a pod has just got another address, which not all slices
-    have yet. Nothing shows which one is current, so all are kept, and the discovery is partial."""
+def _merge_instance(endpoints: Sequence[Endpoint], merged: PageContent) -> Sequence[Endpoint]:
+    """Reduce the endpoints of one pod to one endpoint per address, preferring IPv4.
+
+    Several addresses remain only if the pod's address has just changed and some slices lag behind. The current address
+    is unknown, so all are kept and the discovery is partial.
+    """
     if len({endpoint.node.name.partition("@")[0] for endpoint in endpoints if "@" in endpoint.node.name}) > 1:
-        whole.problem(SEVERAL_BASENAMES, min(map(_place, endpoints)))
+        merged.problem(SEVERAL_BASENAMES, min(map(_place, endpoints)))
     endpoints = [endpoint for endpoint in endpoints if not endpoint.is_ipv6] or endpoints
     if len(endpoints) == 1:
         return endpoints
     by_address: dict[Optional[str], list[Endpoint]] = {}
     for endpoint in endpoints:
         by_address.setdefault(endpoint.node.address, []).append(endpoint)
-    kept = [_of_one_address(same) for same in by_address.values()]
+    kept = [_merge_address(same) for same in by_address.values()]
     if len(kept) > 1:
-        whole.problem(SEVERAL_ADDRESSES, min(map(_place, kept)))
+        merged.problem(SEVERAL_ADDRESSES, min(map(_place, kept)))
     return kept
 
 
-def _of_one_address(endpoints: Sequence[Endpoint]) -> Endpoint:
+def _merge_address(endpoints: Sequence[Endpoint]) -> Endpoint:
     # The name is chosen before the state, so that a pod keeps its name when it becomes ready.
     name = min(endpoint.node.name for endpoint in endpoints)
     best = _best([endpoint for endpoint in endpoints if endpoint.node.name == name])
@@ -144,20 +148,26 @@ def _of_one_address(endpoints: Sequence[Endpoint]) -> Endpoint:
     return best._replace(node=best.node._replace(port=port, port_is_hint=is_hint))
 
 
-def _of_one_name(endpoints: Sequence[Endpoint], whole: PageContent) -> Endpoint:
-    """A ready endpoint wins over one that is not ready, and that over a terminating one: an address passes from an old
-    pod to a new one. If several in the same state share a name, all but one would be left out, which is a problem."""
+def _merge_name(endpoints: Sequence[Endpoint], merged: PageContent) -> Endpoint:
+    """Choose among endpoints with the same node name: ready first, then not ready, then terminating.
+
+    This order lets an address pass from an old pod to a new pod. Several instances in the same state are reported as a
+    problem, because all but one of them would be omitted.
+    """
     winner = _best(endpoints)
     state = winner.node.state
-    count = _instances([endpoint for endpoint in endpoints if endpoint.node.state == state])
+    count = _count_instances([endpoint for endpoint in endpoints if endpoint.node.state == state])
     if count > 1 and state != TERMINATING:
-        whole.problem(f"{count} instances share one name, and only one of them can be listed", winner.node.name)
+        merged.problem(f"{count} instances share one name, and only one of them can be listed", winner.node.name)
     return winner
 
 
-def _instances(endpoints: Sequence[Endpoint]) -> int:
-    """The number of instances. An address without a target may belong to a known pod, or be one of the two addresses of
-    an instance with both families."""
+def _count_instances(endpoints: Sequence[Endpoint]) -> int:
+    """Count the distinct instances behind these endpoints.
+
+    An address without a ``targetRef`` may belong to a known pod, or be one of the two addresses of a dual-stack
+    instance.
+    """
     targets = {endpoint.instance for endpoint in endpoints if endpoint.is_target}
     known = {endpoint.node.address for endpoint in endpoints if endpoint.is_target}
     others = {endpoint.node.address for endpoint in endpoints if endpoint.node.address} - known
@@ -166,7 +176,7 @@ def _instances(endpoints: Sequence[Endpoint]) -> int:
 
 
 def _best(endpoints: Sequence[Endpoint]) -> Endpoint:
-    """The best of the endpoints with one name, whatever their order."""
+    """Return the preferred endpoint among those with the same node name, independent of their order."""
     orders = [_order(endpoint) for endpoint in endpoints]
     least = min(orders)
     best = [endpoint for endpoint, order in zip(endpoints, orders) if order == least]
@@ -178,26 +188,29 @@ def _order(endpoint: Endpoint) -> tuple[int, bool, str, str, str]:
     return _RANK[node.state], endpoint.is_ipv6, node.name, node.address or "", str(node.attributes["service_name"])
 
 
-def _report_nameless(batches: Sequence[PageContent], listed: Sequence[Endpoint], whole: PageContent) -> None:
-    """Report endpoints without a name, unless another object names the same pod: next to a headless Service, whose
-    endpoints have host names, most charts have a Service with an address of its own, whose endpoints have none."""
-    nameless = [one for batch in batches for one in batch.nameless]
+def _report_nameless(page_contents: Sequence[PageContent], listed: Sequence[Endpoint], merged: PageContent) -> None:
+    """Report endpoints without a node name, unless another object provides a name for the same pod.
+
+    Most charts have both a headless Service, whose endpoints have host names, and a ClusterIP Service, whose endpoints
+    have none.
+    """
+    nameless = [one for page_content in page_contents for one in page_content.nameless]
     if not nameless:
         return
     named = {endpoint.instance for endpoint in listed}
     places = {(endpoint.node.attributes["namespace"], endpoint.node.address) for endpoint in listed}
     for one in nameless:
         if one.instance not in named and one.place not in places:
-            whole.problem(one.problem, one.where)
+            merged.problem(one.problem, one.where)
 
 
-def _report_names(batches: Sequence[PageContent], whole: PageContent) -> None:
-    """Report slices whose addresses are names, if they may contain instances of this topology."""
-    services = services_of(batches)
-    for batch in batches:
-        for one in batch.names:
+def _report_fqdn_slices(page_contents: Sequence[PageContent], merged: PageContent) -> None:
+    """Report EndpointSlices of addressType FQDN that may contain instances of this topology."""
+    services = services_of(page_contents)
+    for page_content in page_contents:
+        for one in page_content.names:
             if one.selected or services.get(one.service):
-                whole.problem(NO_ADDRESSES, one.where)
+                merged.problem(FQDN_SLICE_PROBLEM, one.where)
 
 
 def _place(endpoint: Endpoint) -> str:
@@ -205,8 +218,8 @@ def _place(endpoint: Endpoint) -> str:
     return f"{node.attributes['namespace']}/{node.attributes['pod_name'] or node.address}"[:200]
 
 
-def _sentence(what: str, where: Sequence[str]) -> str:
-    # A place with a namespace and a name is shown before others.
+def _problem_message(what: str, where: Sequence[str]) -> str:
+    # Prefer a location of the form namespace/name as the example.
     first = min(where, key=lambda place: ("/" not in place, place))
     others = len(where) - 1
     return f"{what}: {first}" + (f" and {others} more" if others else "")

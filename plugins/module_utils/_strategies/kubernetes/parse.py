@@ -1,10 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses lists of EndpointSlices, Endpoints or pods. Pure: payload in, nodes out.
+"""Parses lists of EndpointSlices, Endpoints or pods into nodes. Does no I/O.
 
-A payload is untrusted: an object that does not have its documented shape becomes a reason, never a crash and never a
-silent gap.
+Payloads are untrusted. A malformed object is reported as a problem: it never raises and is never skipped silently.
 https://kubernetes.io/docs/reference/kubernetes-api/service-resources/endpoint-slice-v1/
 https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
 """
@@ -19,25 +18,28 @@ from ..._model.endpoints import port_of
 from ..._model.errors import OptionError
 from ..._model.names import check_name, is_basename
 from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
-from .merge import Endpoint, Nameless, Names, PageContent
+from .merge import Endpoint, FqdnSlice, PageContent, UnnamedEndpoint
 
 OVER_CAPACITY = "endpoints.kubernetes.io/over-capacity"
 SERVICE_LABEL = "kubernetes.io/service-name"
 ZONE_LABEL = "topology.kubernetes.io/zone"
-_NOTHING: Mapping[str, Any] = {}
+_NO_TARGET: Mapping[str, Any] = {}
 GONE_PHASES = ("Failed", "Succeeded")
 MALFORMED = (AttributeError, IndexError, KeyError, TypeError)
 
 
-class Unnamed(Exception):
-    """The option ``mode`` gives this address no name; the text says what is missing."""
+class NamingError(Exception):
+    """No node name can be built for an address under ``config.mode``. The message gives the reason."""
 
 
 @dataclass(frozen=True)
 class Naming:
-    """How nodes are named, as in libcluster. ``service_name``: None for the object's own. ``selects``: the topology
-    selects its Services. ``label``: the label with the basename. ``lack``: the problem if that label is missing.
-    ``port_name``: the port of the nodes."""
+    """The rules for naming nodes, compatible with libcluster.
+
+    ``service_name``: None to use each object's own Service. ``selects``: the topology selects specific Services.
+    ``label``: the label that holds the basename. ``label_problem``: set if that label is missing or invalid.
+    ``port_name``: the name of the nodes' port.
+    """
 
     basename: Optional[str]
     mode: str
@@ -45,21 +47,21 @@ class Naming:
     service_name: Optional[str]
     selects: bool = False
     label: Optional[str] = None
-    lack: Optional[str] = None
+    label_problem: Optional[str] = None
     port_name: Optional[str] = None
 
     def of(self, labels: Mapping[str, Any]) -> Naming:
-        """The naming for an object with these labels."""
+        """Return the naming rules for one object, with the basename taken from its labels if so configured."""
         if not self.label:
             return self
         value = labels.get(self.label)
         if is_basename(value):
             return replace(self, basename=value)
         what = f"is {value!r}, which is not a basename" if value else "is missing"
-        return replace(self, lack=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
+        return replace(self, label_problem=f"label {self.label!r} (config.node_basename_label) {what}"[:200])
 
     def port_in(self, ports: Any, key: str = "port") -> Optional[int]:
-        """Return the TCP port with the configured name, or without one the only TCP port. ``key`` holds the number."""
+        """Return the TCP port with the configured name, or else the only TCP port. ``key`` holds the number."""
         if not isinstance(ports, list):
             return None
         found = {
@@ -72,19 +74,23 @@ class Naming:
 
     @property
     def needs_ip(self) -> bool:
-        """Whether a pod without an IP address has no name yet. Otherwise it keeps its name from one address to the
-        next, and may be a member that waits for its Node, its volume or its image."""
+        """Whether node names are built from the pod's IP address.
+
+        If not, a pod keeps its name when its address changes, and a pod without an address may be a member that is
+        waiting for its Node, volume or image.
+        """
         return self.mode != "hostname"
 
     def name(self, ip: str, namespace: str, hostname: Optional[str], service: Optional[str]) -> str:
+        """Build the node name for a pod or endpoint.
+
+        :param ip: the address in canonical form; may be empty if :attr:`needs_ip` is false.
+        :raises NamingError: the mode needs a value that is missing, or the result is not a valid node name.
         """
-        :param ip: in its canonical text; empty where there is none and :attr:`needs_ip` is false.
-        :raises Unnamed: the mode needs what is not there, or the result can't be a node's name.
-        """
-        if self.lack:
-            raise Unnamed(self.lack)
+        if self.label_problem:
+            raise NamingError(self.label_problem)
         if self.mode == "ip":
-            # An address behind a basename that was checked is a name, unless that is very long.
+            # A validated basename plus an IP address is a valid name, unless it is too long.
             name = f"{self.basename}@{ip}" if self.basename else ip
             if len(name) <= 255:
                 return name
@@ -94,31 +100,33 @@ class Naming:
         else:
             service = self.service_name or service
             if not hostname:
-                raise Unnamed("mode 'hostname' needs a hostname, and there is none")
+                raise NamingError("mode 'hostname' needs a hostname, but the pod or endpoint has none")
             if not service:
-                raise Unnamed(f"mode 'hostname' needs a Service: neither config.service_name nor label {SERVICE_LABEL}")
+                raise NamingError(
+                    f"mode 'hostname' needs a Service, but neither config.service_name nor label {SERVICE_LABEL} is set"
+                )
             host = f"{hostname}.{service}.{namespace}.svc.{self.cluster_domain}"
         try:
             return check_name("config", f"{self.basename}@{host}" if self.basename else host)
         except OptionError as error:
-            raise Unnamed(error.problem) from None
+            raise NamingError(error.problem) from None
 
 
 def parse(lookup: str, items: Iterable[Any], naming: Naming) -> PageContent:
-    """One page of items."""
-    batch = PageContent()
+    """Parse the items of one list page into endpoints and problems."""
+    page_content = PageContent()
     read = _READERS[lookup]
     for item in items:
-        batch.objects += 1
+        page_content.objects += 1
         try:
-            read(item, naming, batch)
+            read(item, naming, page_content)
         except MALFORMED:
-            batch.problem("an object is malformed", where(item))
-    return batch
+            page_content.problem("an object is malformed", where(item))
+    return page_content
 
 
 def is_ready(status: Mapping[str, Any]) -> bool:
-    """The state of a pod, from its status."""
+    """Return True if the pod's status has the condition Ready."""
     conditions = status.get("conditions") or ()
     return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
@@ -130,7 +138,7 @@ def where(item: Any) -> str:
     return f"{metadata.get('namespace')}/{metadata.get('name')}"[:200]
 
 
-def _read_pod(pod: Any, naming: Naming, batch: PageContent) -> None:
+def _read_pod(pod: Any, naming: Naming, page_content: PageContent) -> None:
     metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
     ip = status.get("podIP")
     if status.get("phase") in GONE_PHASES or (naming.needs_ip and not ip):
@@ -155,9 +163,9 @@ def _read_pod(pod: Any, naming: Naming, batch: PageContent) -> None:
     }
     port = naming.port_in(_container_ports(spec), "containerPort")
     if ip:
-        _add(batch, naming.of(labels), ip, attributes, metadata, port)
+        _add_address(page_content, naming.of(labels), ip, attributes, metadata, port)
     else:
-        _add_at(batch, naming.of(labels), "", attributes, metadata, port)
+        _add_endpoint(page_content, naming.of(labels), "", attributes, metadata, port)
 
 
 def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
@@ -167,18 +175,18 @@ def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
         return []
 
 
-def _read_slice(slice_: Any, naming: Naming, batch: PageContent) -> None:
+def _read_slice(slice_: Any, naming: Naming, page_content: PageContent) -> None:
     metadata = slice_["metadata"]
-    _check_capacity(metadata, batch)
+    _check_capacity(metadata, page_content)
     namespace, labels = metadata["namespace"], metadata.get("labels") or {}
     own_service = labels.get(SERVICE_LABEL)
     endpoints = _list_in(slice_, "endpoints")
     has_addresses = slice_["addressType"] in ("IPv4", "IPv6")
     if own_service:
-        _note_service(batch, namespace, own_service, has_addresses and bool(endpoints))
+        _note_service(page_content, namespace, own_service, has_addresses and bool(endpoints))
     if not has_addresses:
         if endpoints and own_service:
-            batch.names.append(Names((namespace, own_service), naming.selects, where(slice_)))
+            page_content.names.append(FqdnSlice((namespace, own_service), naming.selects, where(slice_)))
         return
     naming, service = naming.of(labels), own_service or naming.service_name
     port = naming.port_in(slice_.get("ports"))
@@ -186,11 +194,11 @@ def _read_slice(slice_: Any, naming: Naming, batch: PageContent) -> None:
         try:
             conditions = endpoint.get("conditions") or {}
             serving = conditions.get("serving")
-            # The API asks its readers to take an unknown condition as ready, and as serving what is ready. A Service
-            # with publishNotReadyAddresses calls every pod ready, and only serving tells whether it is.
-            # Slices that are written by hand often leave ready unset, so a test for true would lose live members.
+            # The API specifies that an unset ready condition means ready, and that an unset serving condition equals
+            # ready. Manually written slices often leave ready unset, so testing for true would lose live members. With
+            # publishNotReadyAddresses every pod is marked ready, and only serving shows its real state.
             ready = conditions.get("ready") is not False and serving is not False
-            target = endpoint.get("targetRef") or _NOTHING
+            target = endpoint.get("targetRef") or _NO_TARGET
             is_pod = target.get("kind") == "Pod"
             attributes = {
                 "pod_name": target.get("name") if is_pod else None,
@@ -204,29 +212,29 @@ def _read_slice(slice_: Any, naming: Naming, batch: PageContent) -> None:
                 "serving": ready if serving is None else bool(serving),
                 "terminating": conditions.get("terminating") is True,
             }
-            # The API asks its readers to use the first address only.
-            _add(batch, naming, endpoint["addresses"][0], attributes, target, port)
+            # The API specifies that only the first address is used.
+            _add_address(page_content, naming, endpoint["addresses"][0], attributes, target, port)
         except MALFORMED:
-            batch.problem("an endpoint is malformed", where(slice_))
+            page_content.problem("an endpoint is malformed", where(slice_))
 
 
-def _read_endpoints(endpoints: Any, naming: Naming, batch: PageContent) -> None:
+def _read_endpoints(endpoints: Any, naming: Naming, page_content: PageContent) -> None:
     metadata = endpoints["metadata"]
-    _check_capacity(metadata, batch)
+    _check_capacity(metadata, page_content)
     namespace, service = metadata["namespace"], metadata["name"]
     naming, subsets = naming.of(metadata.get("labels") or {}), _list_in(endpoints, "subsets")
-    _note_service(batch, namespace, service, bool(subsets))
+    _note_service(page_content, namespace, service, bool(subsets))
     for key, ready in (("addresses", True), ("notReadyAddresses", False)):
         for subset in subsets:
             try:
                 addresses = _list_in(subset, key)
             except MALFORMED:
-                batch.problem("a subset is malformed", where(endpoints))
+                page_content.problem("a subset is malformed", where(endpoints))
                 continue
             port = naming.port_in(subset.get("ports"))
             for address in addresses:
                 try:
-                    target = address.get("targetRef") or _NOTHING
+                    target = address.get("targetRef") or _NO_TARGET
                     is_pod = target.get("kind") == "Pod"
                     attributes = {
                         "pod_name": target.get("name") if is_pod else None,
@@ -240,59 +248,55 @@ def _read_endpoints(endpoints: Any, naming: Naming, batch: PageContent) -> None:
                         "serving": ready,
                         "terminating": False,
                     }
-                    _add(batch, naming, address["ip"], attributes, target, port)
+                    _add_address(page_content, naming, address["ip"], attributes, target, port)
                 except MALFORMED:
-                    batch.problem("an address is malformed", where(endpoints))
+                    page_content.problem("an address is malformed", where(endpoints))
 
 
 def _list_in(object_: Any, key: str) -> Any:
-    """
-    :raises TypeError: it is there, and is no list.
-    """
+    """Return the list under ``key``, empty if it is missing; raise TypeError if the value is not a list."""
     value = object_.get(key) or ()
     if not isinstance(value, (list, tuple)):
         raise TypeError(key)
     return value
 
 
-def _note_service(batch: PageContent, namespace: str, name: str, has_addresses: bool) -> None:
+def _note_service(page_content: PageContent, namespace: str, name: str, has_addresses: bool) -> None:
     if not isinstance(namespace, str) or not isinstance(name, str):
         raise TypeError("metadata")
     service = namespace, name
-    batch.services[service] = has_addresses or batch.services.get(service, False)
+    page_content.services[service] = has_addresses or page_content.services.get(service, False)
 
 
-def _add(
-    batch: PageContent,
+def _add_address(
+    page_content: PageContent,
     naming: Naming,
     ip: Any,
     attributes: dict[str, Any],
     target: Mapping[str, Any],
     port: Optional[int],
 ) -> None:
-    """
-    :param ip: as it is in the payload.
-    :param target: see :func:`_add_at`.
-    """
+    """Validate an address from the payload, and add its endpoint to the page's content."""
     address = canonical(ip)
     if address is None:
         place = f"{attributes['namespace']}/{attributes['pod_name'] or ip}"[:200]
-        batch.problem("the address is not an IP address", place)
+        page_content.problem("the address is not an IP address", place)
         return
-    _add_at(batch, naming, address, attributes, target, port)
+    _add_endpoint(page_content, naming, address, attributes, target, port)
 
 
-def _add_at(
-    batch: PageContent,
+def _add_endpoint(
+    page_content: PageContent,
     naming: Naming,
     address: str,
     attributes: dict[str, Any],
     target: Mapping[str, Any],
     port: Optional[int],
 ) -> None:
-    """
-    :param address: empty for a pod that has none yet.
-    :param target: the key by which two addresses are known to be one pod: its ``uid``, or else its ``name``.
+    """Name an endpoint and add it to the page's content.
+
+    :param address: empty for a pod that has no address yet.
+    :param target: the pod's metadata or ``targetRef``. Its ``uid``, or else ``name``, links the addresses of one pod.
     """
     namespace = attributes["namespace"]
     if not isinstance(namespace, str):
@@ -301,18 +305,20 @@ def _add_at(
     instance = f"{namespace}/{reference or address}"
     try:
         name = naming.name(address, namespace, attributes["hostname"], attributes["service_name"])
-    except Unnamed as error:
+    except NamingError as error:
         place = f"{namespace}/{attributes['pod_name'] or address}"[:200]
-        batch.nameless.append(Nameless(instance, (namespace, address), str(error), place))
+        page_content.nameless.append(UnnamedEndpoint(instance, (namespace, address), str(error), place))
         return
     state = TERMINATING if attributes["terminating"] else READY if attributes["ready"] else NOT_READY
     is_hint = port is not None and not naming.port_name
-    batch.endpoints.append(Endpoint(instance, Node(name, address or None, state, attributes, port, is_hint)))
+    page_content.endpoints.append(Endpoint(instance, Node(name, address or None, state, attributes, port, is_hint)))
 
 
-def _check_capacity(metadata: Mapping[str, Any], batch: PageContent) -> None:
+def _check_capacity(metadata: Mapping[str, Any], page_content: PageContent) -> None:
     if (metadata.get("annotations") or {}).get(OVER_CAPACITY) == "truncated":
-        batch.problem(f"some addresses were left out ({OVER_CAPACITY}: truncated)", where({"metadata": metadata}))
+        page_content.problem(
+            f"some addresses were left out ({OVER_CAPACITY}: truncated)", where({"metadata": metadata})
+        )
 
 
 _READERS: Mapping[str, Callable[[Any, Naming, PageContent], None]] = {

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Services and their pods add to slices and Endpoints: pods that still run, and hints which Service was meant.
+"""Queries Services and their pods, to find running pods that slices omit and to suggest the intended Service.
 
-The account needs the right to list both. Without it both are left out, and nothing else depends on them.
+This needs RBAC permission to list Services and pods. Without it both features are skipped; nothing else depends on
+them.
 """
 
 from __future__ import annotations
@@ -17,10 +18,10 @@ from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
 from ..._model.addresses import canonical
 from ..._model.errors import ClusterError, DiscoveryError
 from ..._model.nodes import Discovery
-from .parse import GONE_PHASES, MALFORMED, Naming, Unnamed, is_ready, where
+from .parse import GONE_PHASES, MALFORMED, Naming, NamingError, is_ready, where
 
 _FORBIDDEN = 403
-_HINTS = 3
+_MAX_SUGGESTIONS = 3
 _NO_SELECTORS: Mapping[str, Any] = {"selector": None, "field_selector": None}
 _FAMILIES = ("IPv4", "IPv6")
 
@@ -28,7 +29,7 @@ T = TypeVar("T")
 
 
 class Service(NamedTuple):
-    """``selector``: the labels of its pods, empty where nobody selects them. ``families``: IPv4, IPv6 or both."""
+    """A Kubernetes Service. ``selector``: its pod selector, possibly empty. ``families``: IPv4, IPv6 or both."""
 
     name: str
     labels: Mapping[str, str]
@@ -43,8 +44,9 @@ class ApiReader(NamedTuple):
     config: Mapping[str, Any]
 
     def services(self, namespace: str, name: Optional[str] = None, pages: Optional[int] = None) -> list[Service]:
-        """
-        :raises DiscoveryError: they cannot be had, or are none.
+        """List the Services in a namespace, or only the Service with this name.
+
+        :raises DiscoveryError: the request failed, or a Service is malformed.
         """
         field = f"metadata.name={name}" if name else None
         return self._list("services", namespace, None, field, lambda items: map(_service, items), pages)
@@ -52,9 +54,10 @@ class ApiReader(NamedTuple):
     def pods(
         self, namespace: str, labels: str, take: Callable[[list[Any]], Iterable[T]], pages: Optional[int] = None
     ) -> list[T]:
-        """
-        :param take: makes what is kept of the pods of one page.
-        :raises DiscoveryError: they cannot be had.
+        """List the pods that match a label selector.
+
+        :param take: reduces the pods of one page to the data to keep.
+        :raises DiscoveryError: the request failed.
         """
         return self._list("pods", namespace, labels, None, take, pages)
 
@@ -75,14 +78,15 @@ class ApiReader(NamedTuple):
 def still_running(
     reader: ApiReader, naming: Naming, services: Sequence[tuple[str, str]], listed: Discovery
 ) -> frozenset[str]:
-    """Cross-check a discovery against the pods: the controller also removes running pods from the slices, for example
-    when their Node object is gone.
+    """Cross-check a discovery against the pods, and return the node names of live pods that it does not list.
 
-    :param services: namespace and name of those whose slices or Endpoints were listed.
-    :returns: the names of pods that the own selector of such a Service still matches, that are not terminating, and
-        that are not listed. They are running and ready, or they wait for an address that their name does not need: no
-        slice lists those. Empty for a namespace where the account may not ask.
-    :raises DiscoveryError: the API server did not say.
+    The EndpointSlice controller can remove running pods from the slices, for example when their Node object is gone.
+
+    :param services: the namespace and name of each Service whose slices or Endpoints were listed.
+    :returns: the unlisted pods that still match such a Service's selector and are not terminating. They are either
+        running and ready, or waiting for an address that their name does not need (slices never list those). A
+        namespace in which RBAC forbids the requests is skipped.
+    :raises DiscoveryError: a request failed for any other reason.
     """
     names: set[str] = set()
     for namespace in sorted({namespace for namespace, _name in services}):
@@ -91,8 +95,8 @@ def still_running(
             for service in reader.services(namespace, owners[0] if len(owners) == 1 else None):
                 if service.name in owners and service.selector:
                     labels = ",".join(f"{key}={value}" for key, value in service.selector.items())
-                    its = naming.of(service.labels)
-                    names.update(reader.pods(namespace, labels, partial(_running_names, its, service)))
+                    service_naming = naming.of(service.labels)
+                    names.update(reader.pods(namespace, labels, partial(_running_names, service_naming, service)))
         except ApiError as error:
             if error.status != _FORBIDDEN:
                 raise
@@ -100,8 +104,10 @@ def still_running(
 
 
 def _running_names(naming: Naming, service: Service, pods: Iterable[Any]) -> Iterator[str]:
-    """As slices of this Service would name them. A pod that is listed by one of its addresses may be a member by the
-    name that another one gives, so being listed is no reason to leave it out.
+    """Yield the node names that this Service's slices would give its live pods.
+
+    Pods that are already listed are included: a pod listed under one of its addresses may be a member under the name of
+    its other address.
 
     :raises DiscoveryError: a pod is malformed.
     """
@@ -113,19 +119,19 @@ def _running_names(naming: Naming, service: Service, pods: Iterable[Any]) -> Ite
             runs = status.get("phase") == "Running" and is_ready(status)
             if metadata.get("deletionTimestamp") or not (runs or waits):
                 continue
-            # By a host name a pod is known below one Service alone.
+            # A pod's host name resolves only under the Service that is its subdomain.
             hostname = spec.get("hostname") if spec.get("subdomain") in (None, service.name) else None
             address = next((one for one in addresses if _family(one) in service.families), "")
             namespace = metadata["namespace"]
         except MALFORMED:
-            raise DiscoveryError(f"the API server lists a pod that is malformed: {where(pod)}") from None
+            raise DiscoveryError(f"the API server returned a malformed pod: {where(pod)}") from None
         if address or waits:
-            with contextlib.suppress(Unnamed):
+            with contextlib.suppress(NamingError):
                 yield naming.name(address, namespace, hostname, service.name)
 
 
 def _addresses(status: Mapping[str, Any]) -> list[str]:
-    """IPv4 first, as slices are read."""
+    """Return the pod's IP addresses, IPv4 first, which is the preference used for slices."""
     given = [one["ip"] for one in status.get("podIPs") or ()] or [status.get("podIP")]
     return sorted(filter(None, map(canonical, given)), key=_family)
 
@@ -134,9 +140,11 @@ def _family(address: str) -> str:
     return _FAMILIES[":" in address]
 
 
-def hint(reader: ApiReader, namespace: str, selector: str) -> str:
-    """Which Services have pods with the labels that a selector asks for, as the end of a sentence; empty where there
-    are none, or where the account may not ask. Of each list the first page has to do."""
+def service_suggestion(reader: ApiReader, namespace: str, selector: str) -> str:
+    """Return a message suffix that names the Services whose pods match ``selector``.
+
+    The suffix is empty if there are no such Services or a request fails. Only the first page of each list is read.
+    """
     try:
         labels = reader.pods(namespace, selector, lambda pods: [pod["metadata"].get("labels") or {} for pod in pods], 1)
         services = reader.services(namespace, pages=1)
@@ -149,8 +157,10 @@ def hint(reader: ApiReader, namespace: str, selector: str) -> str:
     )
     if not names:
         return ""
-    shown = " or ".join(map(repr, names[:_HINTS])) + (f" or {len(names) - _HINTS} more" if names[_HINTS:] else "")
-    return f"; the pods with these labels are those of Service {shown}, which config.service_name takes"
+    shown = " or ".join(map(repr, names[:_MAX_SUGGESTIONS])) + (
+        f" or {len(names) - _MAX_SUGGESTIONS} more" if names[_MAX_SUGGESTIONS:] else ""
+    )
+    return f"; pods with these labels belong to Service {shown}, which you can set as config.service_name"
 
 
 def _service(item: Any) -> Service:
@@ -167,4 +177,4 @@ def _service(item: Any) -> Service:
             return service
     except MALFORMED:
         pass
-    raise DiscoveryError("the API server lists a Service that is malformed")
+    raise DiscoveryError("the API server returned a malformed Service")

@@ -17,13 +17,13 @@ from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
 from ..._kubernetes.resources import is_label
 from ..._kubernetes.shared_watches import watch_list
 from ..._kubernetes.stream import Backoff
-from ..._kubernetes.watch import Troubles, until_one_fails
+from ..._kubernetes.watch import WatchErrorReporter, until_one_fails
 from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
 from ..._model.options import Option, StrategyOptions, basename, count, seconds
 from .merge import PageContent, merge, services_of
 from .parse import Naming, parse
-from .services import ApiReader, hint, still_running
+from .services import ApiReader, service_suggestion, still_running
 
 _LABEL_KEY = re.compile(r"([a-z0-9.-]{1,253}/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?")
 _PODS = "pods"
@@ -31,14 +31,14 @@ _PODS = "pods"
 
 def _check_label_key(option: str, value: str) -> None:
     if not _LABEL_KEY.fullmatch(value):
-        raise OptionError(option, f"{value!r} is not the key of a label")
+        raise OptionError(option, f"{value!r} is not a valid label key")
 
 
 def _check_combination(config: dict[str, Any]) -> dict[str, Any]:
     if config["namespace"] and config["namespaces"]:
-        raise OptionError("config.namespaces", "give namespace or namespaces, not both")
+        raise OptionError("config.namespaces", "set namespace or namespaces, not both")
     if config["node_basename"] and config["node_basename_label"]:
-        raise OptionError("config.node_basename_label", "give node_basename or node_basename_label, not both")
+        raise OptionError("config.node_basename_label", "set node_basename or node_basename_label, not both")
     if config["mode"] == "hostname" and config["lookup"] == _PODS and not config["service_name"]:
         raise OptionError("config.service_name", "is required by mode 'hostname' with lookup 'pods'")
     if config["include_not_ready"] is None:
@@ -46,7 +46,7 @@ def _check_combination(config: dict[str, Any]) -> dict[str, Any]:
     return config
 
 
-def _has_witness(config: Mapping[str, Any]) -> bool:
+def _has_cross_check(config: Mapping[str, Any]) -> bool:
     return bool(config["lookup"] != _PODS)
 
 
@@ -86,7 +86,7 @@ OPTIONS = StrategyOptions(
     ),
     together=_check_combination,
     watchable=True,
-    has_witness=_has_witness,
+    has_witness=_has_cross_check,
     asks_kubernetes=True,
 )
 
@@ -95,32 +95,35 @@ _DOMAIN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?")
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
-    """List one resource in each namespace.
+    """List the EndpointSlices, Endpoints or pods in each namespace, and return their nodes.
 
-    If only some namespaces could be read, the discovery is partial; if none could, it failed. A namespace in which
-    nothing is selected counts as not read: a misspelt namespace, and a selector for the labels of pods, look like that.
+    The discovery is partial if only some namespaces could be read, and fails if none could. A namespace without any
+    matching EndpointSlice or Endpoints counts as unread, because a misspelt namespace or a selector for pod labels
+    gives the same result.
 
-    :param attempt: above 0 it confirms a prune; then the pods of the Services are listed as well.
+    :param attempt: above 0, this poll confirms a prune, and the Services' pods are cross-checked too.
     :raises DiscoveryError: nothing could be read, or the result is doubtful.
     :raises OptionError: an option is wrong: the kubeconfig, its context, a selector, a name, a certificate file.
     :raises MissingLibraryError: the kubernetes client is not installed.
     """
     _check_names(config)
     reader = ApiReader(connect(config), config)
-    batches: list[PageContent] = []
+    page_contents: list[PageContent] = []
     failures: list[str] = []
     namespaces = reader.connection.namespaces(config)
     for position, namespace in enumerate(namespaces):
         try:
-            batches += _read_namespace(reader, namespace)
+            page_contents += _read_namespace(reader, namespace)
         except DiscoveryError as error:
             failures.append(str(error))
-            if isinstance(error, ApiError) and error.concerns_all:
-                failures += [f"namespace {other!r}: not asked any more" for other in namespaces[position + 1 :]]
+            if isinstance(error, ApiError) and error.affects_all_namespaces:
+                failures += [
+                    f"namespace {other!r}: skipped after the previous error" for other in namespaces[position + 1 :]
+                ]
                 break
-    if not batches:
+    if not page_contents:
         raise DiscoveryError("; ".join(failures))
-    nodes, problems = merge(batches)
+    nodes, problems = merge(page_contents)
     reasons = [*failures, *problems]
     lacking = [node.name for node in nodes if not node.port] if config.get("port_name") else []
     if lacking:
@@ -129,24 +132,24 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     if reasons:
         return Discovery.partial(nodes, reasons)
     found = Discovery.complete(nodes)
-    return _cross_checked(reader, found, batches) if attempt and config["lookup"] != "pods" else found
+    return _cross_checked(reader, found, page_contents) if attempt and config["lookup"] != "pods" else found
 
 
-def _cross_checked(reader: ApiReader, found: Discovery, batches: Sequence[PageContent]) -> Discovery:
+def _cross_checked(reader: ApiReader, found: Discovery, page_contents: Sequence[PageContent]) -> Discovery:
     try:
-        running = still_running(reader, _naming(reader.config), list(services_of(batches)), found)
+        running = still_running(reader, _naming(reader.config), list(services_of(page_contents)), found)
     except DiscoveryError as error:
-        return Discovery.partial(found.nodes, [f"the pods of the Services were to be asked before a prune: {error}"])
+        return Discovery.partial(found.nodes, [f"could not cross-check the Services' pods before a prune: {error}"])
     return replace(found, still_running=running)
 
 
 def _check_names(config: Mapping[str, Any]) -> None:
     for option in ("namespace", "service_name"):
         if config[option] and not is_label(config[option]):
-            raise OptionError(f"config.{option}", f"{config[option]!r} is not a name of Kubernetes")
+            raise OptionError(f"config.{option}", f"{config[option]!r} is not a valid Kubernetes name")
     for namespace in config["namespaces"] or ():
         if not is_label(namespace):
-            raise OptionError("config.namespaces", f"{namespace!r} is not a name of Kubernetes")
+            raise OptionError("config.namespaces", f"{namespace!r} is not a valid Kubernetes name")
     if not _DOMAIN.fullmatch(config["cluster_domain"]):
         raise OptionError("config.cluster_domain", f"{config['cluster_domain']!r} is not a domain name")
 
@@ -167,29 +170,29 @@ def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
     connection, config = reader
     lookup, naming = config["lookup"], _naming(config)
     listing = _listing(config, namespace)
-    batches = list_all(connection, config, listing, lambda items: parse(lookup, items, naming))
-    if lookup != "pods" and not any(batch.objects for batch in batches):
+    page_contents = list_all(connection, config, listing, lambda items: parse(lookup, items, naming))
+    if lookup != "pods" and not any(page_content.objects for page_content in page_contents):
         raise DiscoveryError(_empty_namespace_reason(reader, namespace, listing.resource.plural))
-    return batches
+    return page_contents
 
 
 def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> str:
-    """A Service that is scaled to nothing still has an object, an empty one."""
+    """Explain why no object matches in a namespace. Even a Service without pods has an (empty) object."""
     service, selector = reader.config["service_name"], reader.config["selector"]
     if service:
         return (
-            f"namespace {namespace!r} has no {plural} of a Service {service!r} (config.service_name): the Service is "
-            "gone, it never was there, or a selector leaves it out"
+            f"namespace {namespace!r} has no {plural} of a Service {service!r} (config.service_name): the Service "
+            "does not exist, or a selector excludes it"
         )
     if selector:
         return (
-            f"namespace {namespace!r} has no {plural} with the labels of config.selector {selector!r}: they have the "
-            "labels of their Service, not those of its pods; label the Service, name it in config.service_name, or "
-            f"take config.lookup 'pods'{hint(reader, namespace, selector)}"
+            f"namespace {namespace!r} has no {plural} that match config.selector {selector!r}. The selector is matched "
+            "against the labels of the Service, not of its pods. Label the Service, set config.service_name, or "
+            f"set config.lookup to 'pods'{service_suggestion(reader, namespace, selector)}"
         )
     fields = reader.config["field_selector"]
     which = f" that config.field_selector {fields!r} selects" if fields else ""
-    return f"namespace {namespace!r} has no {plural}{which}: is its name right, and is there a Service?"
+    return f"namespace {namespace!r} has no {plural}{which}; check the namespace's name and that the Service exists"
 
 
 def _listing(config: Mapping[str, Any], namespace: str) -> ListRequest:
@@ -209,20 +212,20 @@ def _join_selectors(first: str, second: Optional[str]) -> str:
 async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_message: Callable[[str], None]) -> None:
     """Watch what :func:`discover` lists, in each namespace, until cancelled. See :func:`registry.watch`."""
     _check_names(config)
-    troubles = Troubles(on_message)
-    connection = await _connect_with_retries(config, troubles)
+    reporter = WatchErrorReporter(on_message)
+    connection = await _connect_with_retries(config, reporter)
     listings = [replace(_listing(config, namespace), page_size=1) for namespace in connection.namespaces(config)]
-    await until_one_fails(watch_list(config, listing, changed, troubles) for listing in listings)
+    await until_one_fails(watch_list(config, listing, changed, reporter) for listing in listings)
 
 
-async def _connect_with_retries(config: Mapping[str, Any], troubles: Troubles) -> ApiConnection:
+async def _connect_with_retries(config: Mapping[str, Any], reporter: WatchErrorReporter) -> ApiConnection:
     backoff = Backoff(random.SystemRandom().random)
     while True:
         try:
             connection = await to_thread(lambda: connect(config))
         except DiscoveryError as error:
-            troubles.begins("watch", error)
+            reporter.report_error("watch", error)
             await asyncio.sleep(backoff.delay())
         else:
-            troubles.ends("watch")
+            reporter.report_working("watch")
             return connection
