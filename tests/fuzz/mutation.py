@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Bytes that almost fit: those of the corpus, changed in the ways that decoders trip over."""
+"""Generates almost valid input by mutating corpus samples in ways that often break decoders."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from collections.abc import Sequence
 from hypothesis import strategies as st
 
 _BOUNDARIES = [0, 1, 0x7F, 0x80, 0xFF, 0x100, 0x7FFF, 0xFFFF, 0x7FFFFFFF, 0xFFFFFFFF]
-_MOST_CHANGES = 6
+_MAX_MUTATIONS = 6
 
 
 @st.composite
 def mutated(draw: st.DrawFn, corpus: Sequence[bytes]) -> bytes:
     data = bytearray(draw(st.sampled_from(corpus)))
-    for _change in range(draw(st.integers(0, _MOST_CHANGES))):
+    for _change in range(draw(st.integers(0, _MAX_MUTATIONS))):
         at = draw(st.integers(0, len(data)))
         kind = draw(st.sampled_from(["set", "flip", "number", "cut", "repeat", "insert", "splice", "end"]))
         if kind == "set" and at < len(data):

@@ -1,8 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One target a decoder: everything that takes bytes from outside. A target takes any bytes, returns whether the decoder
-took them, and lets every exception through that is not the decoder's own refusal."""
+"""Fuzz targets, one for each decoder of untrusted bytes.
+
+A target accepts any bytes and returns whether the decoder accepted them. It catches only the decoder's own error, so
+any other exception fails the test.
+"""
 
 from __future__ import annotations
 
@@ -34,8 +37,8 @@ Target = Callable[[bytes], bool]
 
 SECRET = "a-secret-of-the-tests"
 _DESIRED = frozenset({"app@10.0.0.1", "app@10.0.0.2"})
-_MOST_NODES = 2000
-_MOST_OF_A_LINE = 4096
+_MAX_NODES = 2000
+_MAX_LINE_BYTES = 4096
 _CHUNK = 100
 _QUERIES = [
     dns.message.make_query(f"{name}.example.test", rdtype, id=0)
@@ -53,7 +56,7 @@ def term(data: bytes) -> bool:
 
 
 def view(data: bytes) -> bool:
-    """A member's whole answer to the question for its view."""
+    """Fuzz the parser of a member's reply to the query for its view."""
     try:
         StateQuery(_DESIRED, 1.0).parse(decoder.decode(data))
     except (TermError, ClusterError):
@@ -62,7 +65,7 @@ def view(data: bytes) -> bool:
 
 
 def message(data: bytes) -> bool:
-    """One frame of an open connection."""
+    """Fuzz the parser of one frame on an established distribution connection."""
     try:
         PendingCalls("me@127.0.0.1", 4, "app@10.0.0.1 (10.0.0.1:9100)").take(data)
     except TermError:
@@ -71,7 +74,7 @@ def message(data: bytes) -> bool:
 
 
 def handshake(data: bytes) -> bool:
-    """The peer's frames, each with its length in two bytes before it."""
+    """Fuzz the distribution handshake. The data is the peer's frames, each preceded by a two-byte length."""
     talk = Handshake("app@10.0.0.1", "app@10.0.0.1 (10.0.0.1:9100)", "a-cookie", None)
     talk.start()
     frames = 0
@@ -81,7 +84,7 @@ def handshake(data: bytes) -> bool:
         try:
             talk.feed(frame)
         except ClusterError:
-            # A recorded acknowledgement fits the recorded challenge only.
+            # A recorded acknowledgement is valid only for the recorded challenge.
             return frames == 2
         frames += 1
     return frames > 0
@@ -150,19 +153,19 @@ def _kubernetes(lookup: str, data: bytes) -> bool:
     for mode in ("ip", "dns", "hostname"):
         naming = _kubernetes_parse.Naming("app", mode, "cluster.local", "chat")
         nodes, _problems = merge.merge([_kubernetes_parse.parse(lookup, items, naming)])
-        assert len(nodes) <= _MOST_NODES
+        assert len(nodes) <= _MAX_NODES
     return True
 
 
 def kubernetes_watch(data: bytes) -> bool:
-    """A whole stream, in chunks as they may come."""
-    decoder = stream.WatchDecoder(_MOST_OF_A_LINE)
+    """Fuzz the watch decoder with a stream that is split into chunks."""
+    decoder = stream.WatchDecoder(_MAX_LINE_BYTES)
     try:
         for start in range(0, len(data), _CHUNK):
             for event in decoder.feed(data[start : start + _CHUNK]):
                 assert event.version.isprintable()
                 assert isinstance(event.code, (int, type(None)))
-    except stream.GarbledError:
+    except stream.InvalidStreamError:
         return False
     return True
 

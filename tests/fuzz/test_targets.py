@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every decoder takes what was recorded, and refuses whatever else comes in its own words and in bounded time."""
+"""Every decoder accepts its recorded corpus, and handles any other input with its own error and in bounded time."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ def test_each_decoder_has_a_corpus_and_each_corpus_a_decoder() -> None:
 
 
 @pytest.mark.parametrize("name", TARGETS)
-def test_what_was_recorded_is_taken(name: str) -> None:
+def test_decoder_accepts_its_corpus(name: str) -> None:
     found = {path.name: TARGETS[name](path.read_bytes()) for path in sorted((CORPUS / name).iterdir())}
     assert found
     assert all(found.values()), found
 
 
 @pytest.mark.parametrize("name", TARGETS)
-def test_whatever_comes_is_taken_or_refused(name: str) -> None:
+def test_decoder_accepts_or_cleanly_rejects_mutated_input(name: str) -> None:
     target = TARGETS[name]
 
     @settings(settings.get_profile("fuzz"))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A certificate authority that lives as long as a test."""
+"""A temporary certificate authority for tests."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ _SIGNS_CERTIFICATES = x509.KeyUsage(
 
 
 class CertificateAuthority:
-    """``certificate`` is the path of the CA's own certificate, in PEM."""
+    """A certificate authority that issues test certificates. ``certificate`` is the path of its own PEM certificate."""
 
     def __init__(self, directory: Path, name: str = "selfheal.cluster tests", *, key_identifiers: bool = True) -> None:
-        """
-        :param key_identifiers: without them it is like those that many clusters made for themselves, which RFC 5280
-          does not allow.
+        """Create the CA in ``directory``.
+
+        :param key_identifiers: False omits them, in violation of RFC 5280, as the self-made CAs of many clusters do.
         """
         self.directory = directory
         self._key_identifiers = key_identifiers
@@ -44,7 +44,7 @@ class CertificateAuthority:
         certificate = (
             self._builder(self._name, self._key)
             .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-            # Python 3.13 takes no CA that does not say that it may sign.
+            # Python 3.13 rejects a CA without this key usage.
             .add_extension(_SIGNS_CERTIFICATES, critical=True)
             .sign(self._key, hashes.SHA256())
         )
@@ -52,15 +52,16 @@ class CertificateAuthority:
         self.certificate.write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
 
     def trusting(self) -> ssl.SSLContext:
-        """A client's context that trusts it, with whatever form its certificates have."""
+        """Return a client TLS context that trusts this CA, without strict RFC 5280 checks."""
         context = ssl.create_default_context(cafile=str(self.certificate))
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         return context
 
     def issue(self, *hosts: str, dns: Sequence[str] = (), expired: bool = False, passphrase: bytes = b"") -> Path:
-        """
-        :param dns: more names, all of them DNS names whatever they look like.
-        :param expired: it was valid until an hour ago.
+        """Issue a certificate for these host names and addresses.
+
+        :param dns: further names, added as DNS names even if they look like addresses.
+        :param expired: make the certificate expire an hour ago.
         :param passphrase: encrypts the private key.
         :returns: a PEM file with the certificate for these names and addresses, and its private key.
         """

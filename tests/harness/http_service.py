@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HTTP services that no package has, over real sockets, and the ways in which any of them can fail.
+"""A base class for fake HTTP services on real sockets, with injectable faults.
 
 class Clock(HttpService):
     def respond(self, handler: Handler) -> None:
@@ -26,7 +26,7 @@ _LONG = 2048
 
 
 class Handler(BaseHTTPRequestHandler):
-    """One request. Long answers go out in chunks, as most servers send them."""
+    """Handles one request. Long responses use chunked encoding, as on most servers."""
 
     protocol_version = "HTTP/1.1"
     server: HttpService
@@ -42,9 +42,7 @@ class Handler(BaseHTTPRequestHandler):
     do_POST = do_PATCH = do_DELETE = do_GET
 
     def answer(self, code: int, body: bytes, content_type: str = TEXT, **headers: str) -> None:
-        """
-        :param headers: more of them, with an underscore for each hyphen.
-        """
+        """Send a response. In the names of ``headers``, an underscore stands for a hyphen."""
         self.send_response(code)
         self.send_header("Content-Type", content_type)
         for name, value in headers.items():
@@ -71,7 +69,7 @@ Fault = Callable[[Handler], None]
 
 
 class HttpService(ThreadingHTTPServer):
-    """A service on a free port; what it answers is up to :meth:`respond`."""
+    """An HTTP server on a free port. Subclasses implement :meth:`respond`."""
 
     daemon_threads = False
 
@@ -86,7 +84,7 @@ class HttpService(ThreadingHTTPServer):
         raise NotImplementedError
 
     def handle_error(self, request: Any, client_address: Any) -> None:
-        """A client that goes away before its answer is what these tests are about."""
+        """Ignore errors: tests expect clients to disconnect before the response is complete."""
 
 
 S = TypeVar("S", bound=HttpService)
@@ -110,7 +108,7 @@ def status(code: int, body: bytes = b"", content_type: str = TEXT, **headers: st
 
 
 def raw(data: bytes) -> Fault:
-    """These bytes and the end of the connection, whatever they are."""
+    """Return a fault that sends these raw bytes and closes the connection."""
     return lambda handler: _write(handler, data)
 
 
@@ -119,7 +117,7 @@ def silence(handler: Handler) -> None:
 
 
 def dripping(data: bytes, every: float) -> Fault:
-    """A byte at a time."""
+    """Return a fault that sends the data one byte at a time, ``every`` seconds apart."""
 
     def drip(handler: Handler) -> None:
         for number in range(len(data)):
@@ -131,7 +129,7 @@ def dripping(data: bytes, every: float) -> Fault:
 
 
 def endless(handler: Handler) -> None:
-    """JSON that never ends."""
+    """Send a JSON response that never ends."""
     handler.send_response(200)
     handler.end_headers()
     while not handler.server.stopping.is_set():

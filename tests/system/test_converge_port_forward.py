@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real nodes in a network of pods to which nothing leads from here but the API server's port-forward.
+"""Converges real nodes in pods that are reachable only through the API server's port-forward.
 
-The pods are network namespaces that have no line to the one in which the tests and the driver run.
+The pods are network namespaces with no route to the namespace in which the tests and the driver run.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ class Pods:
         self.nodes = nodes
 
     def options(self, **driver_config: Any) -> dict[str, Any]:
-        """Of a topology that wants the pods with the label."""
+        """Return the module options of a topology that selects the labelled pods."""
         config = {"namespace": self.api.namespace, "node_basename": BASENAME, "lookup": "pods", "selector": "app=chat"}
         return {
             "topology": "chat",
@@ -96,7 +96,7 @@ def test_a_split_cluster_is_healed_and_follows_its_pods(pods: Pods, ansible: Ans
     result = ansible.module(MEMBERSHIP, **options)
     assert (result["changed"], result["converged"]) == (False, True), result
 
-    # A live member whose pod left the selection is told to leave, through its own port-forward.
+    # A live member whose pod no longer matches the selector is pruned through its own port-forward.
     pods.relabel(3, {"app": "web"})
     result = pods.converge()
     assert [action["node"] for action in result["pruned"]] == [nodes[3].name], result
@@ -108,7 +108,7 @@ def test_a_split_cluster_is_healed_and_follows_its_pods(pods: Pods, ansible: Ans
     assert (result["converged"], is_whole(nodes)) == (True, True), result
 
 
-def test_a_stray_that_nobody_can_ask_stays(pods: Pods) -> None:
+def test_unreachable_unlisted_member_is_not_pruned(pods: Pods) -> None:
     nodes, api = pods.nodes, pods.api
     join(nodes)
     role = [
@@ -118,14 +118,14 @@ def test_a_stray_that_nobody_can_ask_stays(pods: Pods) -> None:
     api.restrict(role)
     name = nodes[3].name
 
-    # The pod's object is gone while its processes live on.
+    # The pod object is deleted, but its processes keep running.
     api.remove_pod("chat-3")
     result = pods.converge()
     assert refused(result) == [(name, "no_answer")], result
     assert result["unreachable_nodes"][name].endswith("no pod in namespace 'prod' has its address")
     assert is_whole(nodes)
 
-    # A dead one is dropped by the members themselves.
+    # The members drop a dead node by themselves.
     nodes[3].kill()
     wait_until(lambda: is_whole(nodes[:3]), 30, "the members to drop the dead one")
     result = pods.converge()
@@ -133,17 +133,17 @@ def test_a_stray_that_nobody_can_ask_stays(pods: Pods) -> None:
     assert lost(nodes[:3], but=[nodes[3]]) == {}
 
 
-def test_one_pod_that_cannot_be_reached_costs_one_time_out(pods: Pods) -> None:
+def test_unreachable_pod_costs_only_one_timeout(pods: Pods) -> None:
     nodes, api = pods.nodes, pods.api
     api.hang(on="/chat-3/portforward")
     with within(TIMEOUT, work=1.5):
         seen = inspect(topology_of(pods.options(cookie=COOKIE))).values
     assert seen["unreachable_nodes"] == {
-        nodes[3].name: f"{nodes[3].name}: port-forward to pod 'prod/chat-3': {api.url} did not open it in time"
+        nodes[3].name: f"{nodes[3].name}: port-forward to pod 'prod/chat-3': {api.url} did not respond in time"
     }
     assert sorted(seen["views"]) == [node.name for node in nodes[:3]]
 
-    # Others can reach it all the same. Whether its own global is done can't be seen from here.
+    # The other members can still reach that node, but the driver cannot see whether its global has synchronized.
     result = pods.converge()
     assert (result["converged"], is_whole(nodes, steady=False)) == (True, True), result
     wait_whole(nodes)
@@ -151,11 +151,11 @@ def test_one_pod_that_cannot_be_reached_costs_one_time_out(pods: Pods) -> None:
     api.heal()
     api.fail(404, 'pods "chat-3" not found', on="/chat-3/portforward")
     result = pods.converge()
-    assert result["unreachable_nodes"][nodes[3].name].endswith('pods "chat-3" not found; is the pod gone?')
+    assert result["unreachable_nodes"][nodes[3].name].endswith('pods "chat-3" not found; the pod may have been deleted')
     assert is_whole(nodes)
 
 
-def test_members_that_speak_tls(tmp_path: Path) -> None:
+def test_members_with_tls_distribution_converge(tmp_path: Path) -> None:
     authority = CertificateAuthority(tmp_path)
     tls = {"ca_cert": str(authority.certificate), "client_cert": str(authority.issue("ansible"))}
     with kube_api() as api, beams(3, tls=NodeTls(authority)) as nodes:
@@ -169,7 +169,7 @@ def test_members_that_speak_tls(tmp_path: Path) -> None:
         assert pods.converge(port=nodes[0].port, tls=tls)["changed"] is False
 
 
-def test_without_the_right_nothing_is_done(pods: Pods) -> None:
+def test_nothing_changes_without_port_forward_permission_or_epmd(pods: Pods) -> None:
     pods.api.restrict([{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}])
     with pytest.raises(RoundError) as raised:
         pods.converge()

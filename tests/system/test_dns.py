@@ -56,14 +56,14 @@ def test_types_pick_the_address_family(ns: Nameserver, types: list[str], found: 
     assert hosts(read({**ns.config, "types": types})) == found
 
 
-def test_more_records_than_udp_carries_are_all_there(ns: Nameserver) -> None:
+def test_records_beyond_the_udp_size_limit_are_all_returned(ns: Nameserver) -> None:
     many = [f"127.1.{n // 200}.{n % 200 + 1}" for n in range(1000)]
     ns.set_addresses(APP, many)
     assert hosts(read(ns.config)) == many
 
 
-def test_a_discovery_says_what_it_was_read_from_and_for_how_long_that_may_be_kept(ns: Nameserver) -> None:
-    """D1: so that who confirms it knows whether a cache gave the same answer again."""
+def test_discovery_records_the_server_time_and_ttl_of_each_answer(ns: Nameserver) -> None:
+    """The confirmation of a prune uses these to detect that a cache repeated an answer."""
     before = time.monotonic()
     found = read(ns.config)
     after = time.monotonic()
@@ -83,12 +83,12 @@ def test_aliases_are_followed_to_the_end(ns: Nameserver) -> None:
     assert hosts(read(ns.config)) == ["127.0.8.7"]
 
 
-def test_an_alias_to_nowhere_fails(ns: Nameserver) -> None:
+def test_dangling_alias_fails_the_discovery(ns: Nameserver) -> None:
     ns.replace(APP, CNAME=["gone.other."])
     assert read(ns.config).status == FAILED
 
 
-def test_aliases_in_a_circle_fail(ns: Nameserver) -> None:
+def test_alias_loop_fails_the_discovery(ns: Nameserver) -> None:
     ns.replace(APP, CNAME=["a.other."])
     ns.replace("a.other", CNAME=[f"{APP}."])
     found = read(ns.config)
@@ -96,7 +96,7 @@ def test_aliases_in_a_circle_fail(ns: Nameserver) -> None:
     assert "CNAME" in found.reasons[0]
 
 
-def test_a_name_that_is_gone_fails(ns: Nameserver) -> None:
+def test_nxdomain_fails_the_discovery(ns: Nameserver) -> None:
     ns.remove(APP)
     found = read(ns.config)
     assert (found.status, found.nodes) == (FAILED, ())
@@ -104,7 +104,7 @@ def test_a_name_that_is_gone_fails(ns: Nameserver) -> None:
     assert found.reasons[1].startswith(f"DNS query {APP} AAAA: nameserver {ns.spec}: NXDOMAIN: ")
 
 
-def test_a_name_without_addresses_is_an_honest_nothing(ns: Nameserver) -> None:
+def test_name_without_addresses_is_a_complete_empty_discovery(ns: Nameserver) -> None:
     ns.replace(APP, TXT=['"here I am"'])
     found = read(ns.config)
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)
@@ -113,15 +113,15 @@ def test_a_name_without_addresses_is_an_honest_nothing(ns: Nameserver) -> None:
 def test_a_zone_that_is_not_served_fails(ns: Nameserver) -> None:
     found = read({**ns.config, "query": "app.example.org"})
     assert found.status == FAILED
-    assert "REFUSED: it does not serve this name" in found.reasons[0]
+    assert "REFUSED: the server does not serve" in found.reasons[0]
 
 
-def test_the_query_is_a_full_name(ns: Nameserver) -> None:
+def test_query_is_treated_as_fully_qualified(ns: Nameserver) -> None:
     assert hosts(read({**ns.config, "query": f"{APP}."})) == ["127.0.8.1", "127.0.8.2", "::1"]
     assert read({**ns.config, "query": "app"}).status == FAILED
 
 
-def test_a_nameserver_that_comes_back_is_believed_again(ns: Nameserver) -> None:
+def test_discovery_recovers_when_the_nameserver_restarts(ns: Nameserver) -> None:
     ns.stop()
     found = read(ns.config)
     assert found.status == FAILED
@@ -130,22 +130,22 @@ def test_a_nameserver_that_comes_back_is_believed_again(ns: Nameserver) -> None:
     assert hosts(read(ns.config)) == ["127.0.8.1", "127.0.8.2", "::1"]
 
 
-def test_the_port_is_that_of_every_nameserver_without_its_own(ns: Nameserver) -> None:
+def test_port_option_applies_to_nameservers_without_a_port(ns: Nameserver) -> None:
     assert hosts(read({"nameservers": [ns.address], "port": ns.port, "types": ["AAAA"]})) == ["::1"]
 
 
-def test_a_dead_nameserver_before_a_good_one_costs_nothing_but_its_answer(ns: Nameserver) -> None:
+def test_dead_nameserver_is_skipped(ns: Nameserver) -> None:
     dead = f"127.0.0.1:{free_port('127.0.0.1')}"
     assert hosts(read({"nameservers": [dead, ns.spec]})) == ["127.0.8.1", "127.0.8.2", "::1"]
 
 
-def test_a_nameserver_on_ipv6() -> None:
+def test_nameserver_is_reached_over_ipv6() -> None:
     with nameserver({APP: ["127.0.8.1"]}, address="::1") as server:
         assert server.spec.startswith("[::1]:")
         assert hosts(read(server.config)) == ["127.0.8.1"]
 
 
-def test_the_next_attempt_asks_the_next_nameserver(ns: Nameserver) -> None:
+def test_each_attempt_starts_with_the_next_nameserver(ns: Nameserver) -> None:
     with nameserver({APP: ["127.0.8.9"]}) as second:
         config = {"nameservers": [ns.spec, second.spec], "types": ["A"]}
         assert hosts(read(config)) == ["127.0.8.1", "127.0.8.2"]
@@ -153,13 +153,13 @@ def test_the_next_attempt_asks_the_next_nameserver(ns: Nameserver) -> None:
         assert hosts(read(config, attempt=2)) == ["127.0.8.1", "127.0.8.2"]
 
 
-def test_a_kubernetes_service_by_its_full_name(ns: Nameserver) -> None:
+def test_kubernetes_service_is_resolved_by_its_full_name(ns: Nameserver) -> None:
     ns.set_addresses("app.prod.svc.cluster.test", ["127.0.8.4"])
     config = {"service": "app.prod.svc.cluster.test", **ns.config}
     assert hosts(read(config, "kubernetes_dns")) == ["127.0.8.4"]
 
 
-def test_a_kubernetes_service_by_its_bare_name_is_sought_in_the_own_namespace_only(
+def test_bare_service_name_is_resolved_only_in_the_namespace_of_the_pod(
     ns: Nameserver, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     resolv_conf = tmp_path / "resolv.conf"
@@ -173,8 +173,8 @@ def test_a_kubernetes_service_by_its_bare_name_is_sought_in_the_own_namespace_on
     assert read(config, "kubernetes_dns").status == FAILED
 
 
-def test_the_address_of_a_service_that_is_not_headless_is_no_node() -> None:
-    """Kubernetes' DNS leads from a ClusterIP to the Service, and from a pod to its name below the Service."""
+def test_cluster_ip_service_fails_the_discovery() -> None:
+    """In Kubernetes DNS, a ClusterIP's PTR record is the Service's name, and a pod's is a name under the Service."""
     service = "app.prod.svc.cluster.test"
     reverse = "4.8.0.127.in-addr.arpa"
     with nameserver({service: ["127.0.8.4", "fd00::4"]}, zones=("test", "in-addr.arpa")) as server:
@@ -187,14 +187,13 @@ def test_the_address_of_a_service_that_is_not_headless_is_no_node() -> None:
         server.set_addresses(service, ["127.0.8.4", "127.0.8.5"])
         assert hosts(read(config, "kubernetes_dns")) == ["127.0.8.4", "127.0.8.5"]
     assert (found.status, found.nodes) == (FAILED, ())
-    assert found.reasons == (
-        f"config.service: {service} at 127.0.8.4 is a ClusterIP Service (a virtual IP): use its headless Service,"
-        " which has clusterIP: None",
-    )
+    (reason,) = found.reasons
+    assert reason.startswith(f"config.service: {service} at 127.0.8.4 is a ClusterIP Service")
+    assert "headless" in reason
 
 
-def test_addresses_that_dns64_makes_are_those_of_the_nodes() -> None:
-    """D6: with the prefix that is the same everywhere, and with one of the network's own (RFC 7050)."""
+def test_dns64_addresses_are_not_extra_nodes() -> None:
+    """Covers the well-known prefix and a network-specific prefix (RFC 7050)."""
     addresses = ["10.0.0.1", "64:ff9b::a00:1", "2001:db8::a00:1"]
     with nameserver({APP: addresses}, zones=("test", "arpa")) as server:
         assert hosts(read(server.config)) == ["10.0.0.1", "2001:db8::a00:1"]
@@ -202,8 +201,8 @@ def test_addresses_that_dns64_makes_are_those_of_the_nodes() -> None:
         assert hosts(read(server.config)) == ["10.0.0.1"]
 
 
-def test_a_name_with_as_many_records_as_servers_take_is_told(ns: Nameserver) -> None:
-    """E7: it stays complete. A server that took no more says so in its log only."""
+def test_record_count_at_the_bind_limit_adds_a_note(ns: Nameserver) -> None:
+    """The discovery stays complete. A server that rejects further records reports that only in its log."""
     many = [f"127.1.0.{n}" for n in range(1, 101)]
     ns.set_addresses(APP, many[1:])
     assert read(ns.config).notes == ()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A nameserver that fails never makes members disappear: what it says then is no complete discovery."""
+"""A failing nameserver never gives a complete discovery, so it can never cause members to be removed."""
 
 from __future__ import annotations
 
@@ -21,22 +21,23 @@ from tests.harness.dns.faults import Fault, faulty_nameserver
 from tests.harness.dns.nameserver import nameserver
 
 APP = "app.example.test"
-ONE = {"A": ["127.0.8.1"], "AAAA": ["::1"], "SRV": ["0 0 1 a.test."]}
+ONE_RECORD_EACH = {"A": ["127.0.8.1"], "AAAA": ["::1"], "SRV": ["0 0 1 a.test."]}
 
 
-# Of what answers: a busy machine may take long. Where only silence is expected, or also an answer.
-PATIENCE, SHORT, LONGER = 30, 0.3, 2
-# What comes over UDP and answers nothing is waited past: anybody can send it.
-WAITED_PAST = (faults.garbage, faults.wrong_id, faults.wrong_question, faults.cut_in_half)
+# Timeouts in seconds: if an answer is expected (long, for a busy machine), if none is, and if only some queries get
+# one.
+LONG_TIMEOUT, SHORT_TIMEOUT, MEDIUM_TIMEOUT = 30, 0.3, 2
+# Invalid UDP responses are skipped until the timeout, because any host can send them.
+SKIPPED_RESPONSES = (faults.garbage, faults.wrong_id, faults.wrong_question, faults.cut_in_half)
 
 
 def read(config: Mapping[str, object], strategy: str = "dns", attempt: int = 0) -> Discovery:
-    config = {"query": APP, "node_basename": "app", "timeout": PATIENCE, **config}
+    config = {"query": APP, "node_basename": "app", "timeout": LONG_TIMEOUT, **config}
     return discover(source_of({"topology": "chat", "strategy": strategy, "config": config}), attempt)
 
 
 def timeout_of(fault: Fault) -> float:
-    return LONGER if fault in (faults.silence, *WAITED_PAST) else PATIENCE
+    return MEDIUM_TIMEOUT if fault in (faults.silence, *SKIPPED_RESPONSES) else LONG_TIMEOUT
 
 
 @pytest.mark.parametrize("strategy", ["dns", "dns_srv"])
@@ -46,8 +47,8 @@ def timeout_of(fault: Fault) -> float:
     [
         (faults.silence, "no answer in"),
         (faults.garbage, "not a DNS message"),
-        (faults.wrong_id, "does not answer this question"),
-        (faults.wrong_question, "does not answer this question"),
+        (faults.wrong_id, "does not match the query"),
+        (faults.wrong_question, "does not match the query"),
         (faults.cut_in_half, "not a DNS message"),
         (faults.truncated, "truncated even over TCP"),
         (faults.rcode("SERVFAIL"), "SERVFAIL: "),
@@ -55,13 +56,15 @@ def timeout_of(fault: Fault) -> float:
         (faults.rcode("REFUSED"), "REFUSED: "),
         (faults.rcode("FORMERR"), "FORMERR: "),
         (faults.records({}, flags=0), "recursive nameserver"),
-        (faults.stale(faults.records(ONE)), "has expired"),
+        (faults.stale(faults.records(ONE_RECORD_EACH)), "has expired"),
     ],
     ids=lambda value: "" if callable(value) else value.strip(": ").replace(" ", "_"),
 )
-def test_no_answer_is_a_failure_that_says_why(fault: Fault, reason: str, tcp: bool, strategy: str) -> None:
+def test_faulty_response_fails_the_discovery_with_its_reason(
+    fault: Fault, reason: str, tcp: bool, strategy: str
+) -> None:
     with faulty_nameserver(fault) as ns:
-        timeout = SHORT if fault is faults.silence else timeout_of(fault)
+        timeout = SHORT_TIMEOUT if fault is faults.silence else timeout_of(fault)
         found = read({**ns.config, "tcp": tcp, "timeout": timeout}, strategy)
     assert (found.status, found.nodes) == (FAILED, ())
     for rdtype, text in zip(["SRV"] if strategy == "dns_srv" else ["A", "AAAA"], found.reasons):
@@ -82,26 +85,26 @@ def test_a_truncated_answer_is_never_used_when_tcp_is_closed() -> None:
     with faulty_nameserver(faults.truncated, tcp=False) as ns:
         found = read(ns.config)
     assert (found.status, found.nodes) == (FAILED, ())
-    assert "the UDP answer is truncated, and TCP: Connection refused: open TCP port" in found.reasons[0]
+    assert "the UDP answer is truncated, and TCP failed: Connection refused: open TCP port" in found.reasons[0]
 
 
 @pytest.mark.parametrize(
     "fault", [faults.silence, faults.garbage, faults.truncated, faults.rcode("SERVFAIL"), faults.rcode("NXDOMAIN")]
 )
-def test_one_type_that_fails_makes_the_other_partial(fault: Fault) -> None:
-    with faulty_nameserver(faults.by_type(A=faults.records(ONE), AAAA=fault)) as ns:
+def test_failure_of_one_record_type_makes_the_discovery_partial(fault: Fault) -> None:
+    with faulty_nameserver(faults.by_type(A=faults.records(ONE_RECORD_EACH), AAAA=fault)) as ns:
         found = read({**ns.config, "timeout": timeout_of(fault)})
     assert (found.status, found.names) == (PARTIAL, {"app@127.0.8.1"})
     assert len(found.reasons) == 1
     assert found.reasons[0].startswith(f"DNS query {APP} AAAA: nameserver {ns.spec}: ")
 
 
-def test_one_type_that_fails_beside_an_empty_one_is_a_failure() -> None:
+def test_failed_type_beside_an_empty_type_fails_the_discovery() -> None:
     with faulty_nameserver(faults.by_type(A=faults.records({}), AAAA=faults.rcode("SERVFAIL"))) as ns:
         assert read(ns.config).status == FAILED
 
 
-def test_the_address_of_a_filter_is_no_node() -> None:
+def test_null_address_from_a_dns_filter_is_not_a_node() -> None:
     with faulty_nameserver(faults.records({"A": ["0.0.0.0"], "AAAA": ["::"]})) as ns:
         found = read(ns.config)
     assert (found.status, found.nodes) == (FAILED, ())
@@ -111,44 +114,44 @@ def test_the_address_of_a_filter_is_no_node() -> None:
 @pytest.mark.parametrize(
     "fault", [faults.silence, faults.garbage, faults.wrong_id, faults.rcode("SERVFAIL"), faults.rcode("NXDOMAIN")]
 )
-def test_after_a_failing_nameserver_the_next_is_asked(fault: Fault) -> None:
+def test_next_nameserver_is_queried_after_a_failure(fault: Fault) -> None:
     with faulty_nameserver(fault) as bad, nameserver({APP: ["127.0.8.1"]}) as good:
         found = read({"nameservers": [bad.spec, good.spec], "timeout": 2 * timeout_of(fault)})
     assert (found.status, found.names) == (COMPLETE, {"app@127.0.8.1"})
     assert bad.queries
 
 
-def test_the_reasons_of_all_are_told() -> None:
+def test_reason_lists_the_failure_of_every_nameserver() -> None:
     with faulty_nameserver(faults.rcode("SERVFAIL")) as one, faulty_nameserver(faults.silence) as two:
-        config = {"nameservers": [one.spec, two.spec], "types": ["A"], "timeout": LONGER}
+        config = {"nameservers": [one.spec, two.spec], "types": ["A"], "timeout": MEDIUM_TIMEOUT}
         (reason,) = read(config).reasons
     assert f"nameserver {one.spec}: SERVFAIL: " in reason
     assert f"; nameserver {two.spec}: UDP: no answer" in reason
 
 
-def test_an_attempt_that_starts_at_the_last_goes_round() -> None:
-    with faulty_nameserver(faults.records(ONE)) as one, faulty_nameserver(faults.rcode("SERVFAIL")) as two:
+def test_attempt_that_starts_at_the_last_nameserver_wraps_around() -> None:
+    with faulty_nameserver(faults.records(ONE_RECORD_EACH)) as one, faulty_nameserver(faults.rcode("SERVFAIL")) as two:
         found = read({"nameservers": [one.spec, two.spec], "types": ["A"]}, attempt=1)
     assert found.status == COMPLETE
     # With EDNS and without it
     assert (len(one.queries), len(two.queries)) == (1, 2)
 
 
-def test_a_cache_that_gives_what_has_expired_is_asked_again_once_it_has_asked_the_source() -> None:
+def test_stale_cached_answer_is_queried_again() -> None:
     """Unbound answers at once with ``serve-expired``, and fetches the records meanwhile."""
     fresh = faults.records({"A": ["127.0.8.2"]})
-    old = faults.stale(faults.records(ONE))
+    old = faults.stale(faults.records(ONE_RECORD_EACH))
     with faulty_nameserver(lambda query, transport: (fresh if ns.queries[1:] else old)(query, transport)) as ns:
         found = read({**ns.config, "types": ["A"]})
     assert (found.status, found.names) == (COMPLETE, {"app@127.0.8.2"})
 
 
 def test_a_lost_datagram_is_sent_again() -> None:
-    asked: list[object] = []
+    queries: list[object] = []
 
     def loses_the_first(query: dns.message.Message, transport: str) -> bytes | dns.message.Message | None:
-        asked.append(query)
-        return faults.records(ONE)(query, transport) if len(asked) > 1 else None
+        queries.append(query)
+        return faults.records(ONE_RECORD_EACH)(query, transport) if len(queries) > 1 else None
 
     with faulty_nameserver(loses_the_first) as ns:
         found = read({**ns.config, "types": ["A"]})
@@ -156,19 +159,21 @@ def test_a_lost_datagram_is_sent_again() -> None:
     assert [transport for transport, _name, _rdtype in ns.queries] == ["udp", "udp"]
 
 
-def test_an_answer_after_garbage_is_taken() -> None:
-    """Anybody can send garbage: it must not keep the answer out."""
-    asked: list[object] = []
+def test_valid_answer_after_an_invalid_packet_is_accepted() -> None:
+    """Any host can send an invalid packet, so it must not block the real answer."""
+    queries: list[object] = []
 
     def garbage_first(query: dns.message.Message, transport: str) -> bytes | dns.message.Message | None:
-        asked.append(query)
-        return faults.records(ONE)(query, transport) if len(asked) > 1 else faults.garbage(query, transport)
+        queries.append(query)
+        return (
+            faults.records(ONE_RECORD_EACH)(query, transport) if len(queries) > 1 else faults.garbage(query, transport)
+        )
 
     with faulty_nameserver(garbage_first) as ns:
         assert read({**ns.config, "types": ["A"]}).names == {"app@127.0.8.1"}
 
 
-def test_a_chain_of_aliases_without_end_is_left() -> None:
+def test_endless_alias_chain_fails_after_16_queries() -> None:
     def next_alias(query: dns.message.Message, transport: str) -> dns.message.Message:
         response = dns.message.make_response(query)
         (question,) = query.question
@@ -183,23 +188,23 @@ def test_a_chain_of_aliases_without_end_is_left() -> None:
     assert len(ns.queries) == 16
 
 
-def test_the_time_out_is_one_for_all() -> None:
+def test_timeout_covers_all_nameservers_together() -> None:
     with faulty_nameserver(faults.silence) as ns, within(0.5):
         found = read({"nameservers": [ns.spec] * 20, "timeout": 0.5})
     assert [reason.count("no answer in") for reason in found.reasons] == [20, 20]
 
 
-def test_a_type_that_was_not_answered_is_not_among_the_answers() -> None:
-    with faulty_nameserver(faults.by_type(A=faults.records(ONE), AAAA=faults.rcode("SERVFAIL"))) as ns:
+def test_failed_record_type_is_not_among_the_answers() -> None:
+    with faulty_nameserver(faults.by_type(A=faults.records(ONE_RECORD_EACH), AAAA=faults.rcode("SERVFAIL"))) as ns:
         found = read(ns.config)
     assert [(one.question, one.server) for one in found.answers] == [(f"{APP} A", ns.spec)]
 
 
-def test_the_least_ttl_of_a_chain_of_aliases_counts_and_a_cache_keeps_the_records_for_their_own() -> None:
+def test_discovery_ttl_includes_aliases_but_cache_ttl_does_not() -> None:
     def alias(query: dns.message.Message, transport: str) -> dns.message.Message:
         (question,) = query.question
         if question.name.to_text() != f"{APP}.":
-            return faults.records(ONE)(query, transport)
+            return faults.records(ONE_RECORD_EACH)(query, transport)
         response = dns.message.make_response(query)
         response.answer.append(dns.rrset.from_text(question.name, 7, "IN", "CNAME", "x.test."))
         return response
@@ -211,11 +216,11 @@ def test_the_least_ttl_of_a_chain_of_aliases_counts_and_a_cache_keeps_the_record
     assert [(one.question, one.ttl) for one in found.answers] == [(f"{APP} A", 30.0)]
 
 
-def test_for_how_long_there_was_nothing_says_nothing_about_the_records_that_follow() -> None:
+def test_empty_answer_is_tracked_separately_from_records() -> None:
     fault = faults.records({})
     with faulty_nameserver(lambda query, transport: fault(query, transport)) as ns:
         (nothing,) = read({**ns.config, "types": ["A"]}).answers
-        fault = faults.records(ONE)
+        fault = faults.records(ONE_RECORD_EACH)
         (records,) = read({**ns.config, "types": ["A"]}).answers
     assert nothing.ttl > records.ttl
     assert nothing.question != records.question
@@ -229,8 +234,8 @@ def test_for_how_long_there_was_nothing_says_nothing_about_the_records_that_foll
         pytest.param(dns.flags.AA | dns.flags.RA, False, id="CoreDNS with what it has cached of a recursive one"),
     ],
 )
-def test_only_who_asks_no_other_is_the_source(flags: int, from_source: bool) -> None:
-    with faulty_nameserver(faults.records(ONE, flags=flags)) as ns:
+def test_only_an_authoritative_non_recursive_server_is_the_source(flags: int, from_source: bool) -> None:
+    with faulty_nameserver(faults.records(ONE_RECORD_EACH, flags=flags)) as ns:
         found = read({**ns.config, "types": ["A"]})
     assert [one.from_source for one in found.answers] == [from_source]
 
@@ -262,24 +267,24 @@ def test_a_cache_gives_the_same_sample_until_its_ttl_is_over() -> None:
     ],
     ids=["FORMERR", "NOTIMP", "SERVFAIL", "BADVERS", "REFUSED", "header", "garbage", "half", "another"],
 )
-def test_a_nameserver_that_does_not_take_edns_is_asked_without_it(refusal: Fault, tcp: bool) -> None:
-    """D3: one query more, not one of the discovery's."""
-    with faulty_nameserver(faults.for_edns(refusal, faults.records(ONE))) as ns:
+def test_query_is_repeated_without_edns_if_edns_is_rejected(refusal: Fault, tcp: bool) -> None:
+    """The fallback costs one extra query within the same discovery."""
+    with faulty_nameserver(faults.for_edns(refusal, faults.records(ONE_RECORD_EACH))) as ns:
         found = read({**ns.config, "types": ["A"], "tcp": tcp})
     assert (found.status, found.names) == (COMPLETE, {"app@127.0.8.1"})
     assert [transport for transport, _name, _rdtype in ns.queries] == ["tcp" if tcp else "udp"] * 2
 
 
-def test_a_nameserver_that_drops_what_has_edns_is_asked_without_it() -> None:
-    """D3: the first silence may be a lost datagram, the second one is taken for a refusal."""
-    with faulty_nameserver(faults.for_edns(faults.silence, faults.records(ONE))) as ns:
+def test_query_is_repeated_without_edns_if_edns_is_dropped() -> None:
+    """The first timeout may be a lost datagram. The second is treated as a rejection of EDNS."""
+    with faulty_nameserver(faults.for_edns(faults.silence, faults.records(ONE_RECORD_EACH))) as ns:
         found = read({**ns.config, "types": ["A"]})
     assert (found.status, found.names) == (COMPLETE, {"app@127.0.8.1"})
     assert len(ns.queries) == 3
 
 
 def test_without_edns_a_truncated_answer_still_goes_to_tcp() -> None:
-    """D3: and over TCP it is asked at once as it is taken."""
+    """The TCP query omits EDNS from the start."""
     fault = faults.by_transport(udp=faults.truncated, tcp=faults.records({"A": ["127.0.8.1", "127.0.8.2"]}))
     with faulty_nameserver(faults.for_edns(faults.rcode("FORMERR"), fault)) as ns:
         found = read({**ns.config, "types": ["A"]})
@@ -298,50 +303,44 @@ def test_without_edns_a_truncated_answer_still_goes_to_tcp() -> None:
     ],
     ids=["the same", "silence", "garbage", "NXDOMAIN", "truncated"],
 )
-def test_an_error_stays_one_whatever_comes_without_edns(second: Fault, reason: str) -> None:
-    """D3"""
+def test_failure_without_edns_too_fails_the_discovery(second: Fault, reason: str) -> None:
     with faulty_nameserver(faults.for_edns(faults.rcode("SERVFAIL"), second)) as ns:
         found = read({**ns.config, "types": ["A"], "timeout": timeout_of(second)})
     assert (found.status, found.nodes) == (FAILED, ())
     assert reason in found.reasons[0]
 
 
-def test_an_error_that_is_none_of_edns_is_not_asked_again() -> None:
-    """D3"""
+def test_nxdomain_is_not_retried_without_edns() -> None:
     with faulty_nameserver(faults.rcode("NXDOMAIN")) as ns:
         read({**ns.config, "types": ["A"]})
     assert len(ns.queries) == 1
 
 
 @pytest.mark.parametrize(("answered", "denied"), [("A", "AAAA"), ("AAAA", "A")])
-def test_a_name_that_exists_for_one_type_only_is_said_with_the_way_out(answered: str, denied: str) -> None:
-    """D4"""
-    fault = faults.by_type(**{answered: faults.records(ONE), denied: faults.rcode("NXDOMAIN")})
+def test_nxdomain_for_one_type_suggests_config_types(answered: str, denied: str) -> None:
+    fault = faults.by_type(**{answered: faults.records(ONE_RECORD_EACH), denied: faults.rcode("NXDOMAIN")})
     with faulty_nameserver(fault) as ns:
         found = read(ns.config)
-        asked_as_told = read({**ns.config, "types": [answered]})
-    assert (found.status, asked_as_told.status) == (PARTIAL, COMPLETE)
-    assert found.names == asked_as_told.names
-    assert found.reasons == (
-        f"DNS query {APP} {denied}: nameserver {ns.spec}: NXDOMAIN: it answered {answered} for this name and says that"
-        f" the name does not exist for {denied}: where all nodes have {answered} records, set config.types to"
-        f" [{answered}]",
-    )
+        with_advice = read({**ns.config, "types": [answered]})
+    assert (found.status, with_advice.status) == (PARTIAL, COMPLETE)
+    assert found.names == with_advice.names
+    (reason,) = found.reasons
+    assert reason.startswith(f"DNS query {APP} {denied}: nameserver {ns.spec}: NXDOMAIN: ")
+    assert reason.endswith(f"config.types to [{answered}]")
 
 
-def test_a_name_that_another_nameserver_has_is_said_to_be_its() -> None:
-    """D4"""
+def test_nxdomain_advice_names_the_nameserver_that_has_records() -> None:
     with (
         faulty_nameserver(faults.rcode("NXDOMAIN")) as none,
-        faulty_nameserver(faults.by_type(A=faults.records(ONE), AAAA=faults.rcode("REFUSED"))) as one,
+        faulty_nameserver(faults.by_type(A=faults.records(ONE_RECORD_EACH), AAAA=faults.rcode("REFUSED"))) as one,
     ):
         found = read({"nameservers": [none.spec, one.spec]})
     assert found.status == PARTIAL
-    assert f"NXDOMAIN: nameserver {one.spec} answered A for this name and this one says that" in found.reasons[0]
+    assert f"nameserver {one.spec} returned A records" in found.reasons[0]
 
 
-def test_an_empty_answer_beside_nxdomain_shows_no_way_to_an_empty_cluster() -> None:
-    """D4"""
+def test_nxdomain_beside_an_empty_answer_does_not_suggest_config_types() -> None:
+    """Following that advice would turn a failed discovery into an empty cluster."""
     with faulty_nameserver(faults.by_type(A=faults.records({}), AAAA=faults.rcode("NXDOMAIN"))) as ns:
         found = read(ns.config)
     assert found.status == FAILED
@@ -351,8 +350,8 @@ def test_an_empty_answer_beside_nxdomain_shows_no_way_to_an_empty_cluster() -> N
 @pytest.mark.parametrize(
     "fault", [faults.silence, faults.garbage, faults.rcode("REFUSED"), faults.records({}, flags=0)]
 )
-def test_where_nobody_says_whether_a_service_is_headless_its_one_address_is_a_node(fault: Fault) -> None:
-    by_type = faults.by_type(A=faults.records(ONE), AAAA=faults.records({}), PTR=fault)
+def test_single_service_address_is_a_node_if_the_ptr_query_fails(fault: Fault) -> None:
+    by_type = faults.by_type(A=faults.records(ONE_RECORD_EACH), AAAA=faults.records({}), PTR=fault)
     with faulty_nameserver(by_type) as ns:
         service = {"service": "app.prod.svc.cluster.local", "node_basename": "app"}
         config = {**service, "timeout": timeout_of(fault), **ns.config}

@@ -41,7 +41,7 @@ def read(config: Mapping[str, object], strategy: str = "dns_srv") -> Discovery:
     return discover(source_of({"topology": "chat", "strategy": strategy, "config": config}))
 
 
-def test_each_target_is_a_node_with_the_address_that_comes_along(ns: Nameserver) -> None:
+def test_each_target_is_a_node_with_its_additional_address(ns: Nameserver) -> None:
     found = read({"query": APP, **ns.config})
     assert found.status == COMPLETE
     attributes = {"port": 4369, "priority": 0, "weight": 5}
@@ -56,7 +56,7 @@ def test_each_target_is_a_node_with_the_address_that_comes_along(ns: Nameserver)
     }
 
 
-def test_more_records_than_udp_carries_are_all_there(ns: Nameserver) -> None:
+def test_records_beyond_the_udp_size_limit_are_all_returned(ns: Nameserver) -> None:
     ns.replace(APP, SRV=[f"0 0 4369 n{n}.example.test." for n in range(200)])
     found = read({"query": APP, **ns.config})
     assert found.status == COMPLETE
@@ -64,8 +64,8 @@ def test_more_records_than_udp_carries_are_all_there(ns: Nameserver) -> None:
 
 
 @pytest.mark.parametrize("records", [13, 14, 40])
-def test_targets_whose_addresses_do_not_come_along_are_reached_by_their_names(ns: Nameserver, records: int) -> None:
-    """E7: how many come along is the server's to say, BIND has all of up to 13 targets and none of 14."""
+def test_target_without_additional_address_is_reached_by_name(ns: Nameserver, records: int) -> None:
+    """The server decides which addresses to add: BIND adds all for up to 13 targets, and none for 14."""
     targets = {f"n{n}.example.test": f"127.0.9.{n + 1}" for n in range(records)}
     for target, address in targets.items():
         ns.set_addresses(target, [address])
@@ -78,8 +78,7 @@ def test_targets_whose_addresses_do_not_come_along_are_reached_by_their_names(ns
         assert node.address in (targets[target], target)
 
 
-def test_several_ports_of_one_target_are_doubtful(ns: Nameserver) -> None:
-    """D2"""
+def test_several_ports_on_one_target_make_the_discovery_partial(ns: Nameserver) -> None:
     ns.replace(APP, SRV=[f"1 1 {20000 + n} a.example.test." for n in range(5)])
     found = read({"query": APP, **ns.config})
     assert (found.status, found.names) == (PARTIAL, {"app@a.example.test"})
@@ -87,14 +86,14 @@ def test_several_ports_of_one_target_are_doubtful(ns: Nameserver) -> None:
 
 
 def test_records_that_differ_in_case_priority_and_weight_are_one_node(ns: Nameserver) -> None:
-    """D2, RFC 4343"""
+    """DNS names are case-insensitive (RFC 4343)."""
     ns.replace(APP, SRV=["0 5 4369 a.example.test.", "0 6 4369 A.Example.test.", "1 5 4369 a.example.TEST."])
     found = read({"query": APP, **ns.config})
     assert (found.status, len(found.nodes)) == (COMPLETE, 1)
 
 
-def test_a_member_is_reached_at_each_address_that_comes_along(ns: Nameserver) -> None:
-    """D5: an IPv4 address where nobody listens, and the IPv6 address where the member does."""
+def test_member_is_tried_at_each_additional_address(ns: Nameserver) -> None:
+    """The member listens on its IPv6 address only, so the IPv4 address fails."""
     target = "a.example.test"
     with beam(f"{BASENAME}@{target}", "::1", port=free_port("::1")) as node:
         ns.replace(APP, SRV=[f"0 5 4369 {target}."])
@@ -113,25 +112,25 @@ def test_a_member_is_reached_at_each_address_that_comes_along(ns: Nameserver) ->
     assert seen["members"] == [node.name]
 
 
-def test_the_root_says_that_there_is_no_such_service(ns: Nameserver) -> None:
+def test_root_target_is_a_complete_empty_discovery(ns: Nameserver) -> None:
     ns.replace(APP, SRV=["0 0 0 ."])
     found = read({"query": APP, **ns.config})
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)
 
 
-def test_a_name_without_srv_records_is_an_honest_nothing(ns: Nameserver) -> None:
+def test_name_without_srv_records_is_a_complete_empty_discovery(ns: Nameserver) -> None:
     found = read({"query": "a.example.test", **ns.config})
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)
 
 
-def test_a_name_that_is_gone_fails(ns: Nameserver) -> None:
+def test_nxdomain_fails_the_discovery(ns: Nameserver) -> None:
     ns.remove(APP)
     found = read({"query": APP, **ns.config})
     assert (found.status, found.nodes) == (FAILED, ())
     assert found.reasons[0].startswith(f"DNS query {APP} SRV: nameserver {ns.spec}: NXDOMAIN: ")
 
 
-def test_a_kubernetes_service_has_one_record_for_each_pod_and_port(ns: Nameserver) -> None:
+def test_kubernetes_pod_with_several_ports_is_one_node(ns: Nameserver) -> None:
     pods = [f"app-{n}.{SERVICE}" for n in range(2)]
     ns.replace(SERVICE, SRV=[f"0 50 {port} {pod}." for pod in pods for port in (4369, 9100)])
     for n, pod in enumerate(pods):
@@ -146,7 +145,7 @@ def test_a_kubernetes_service_has_one_record_for_each_pod_and_port(ns: Nameserve
 
 @pytest.mark.parametrize("port", ["", "_epmd._tcp."])
 @pytest.mark.parametrize("strategy", ["kubernetes_dns_srv", "dns_srv"])
-def test_a_service_that_is_not_headless_has_itself_for_a_target(ns: Nameserver, strategy: str, port: str) -> None:
+def test_cluster_ip_service_fails_the_discovery(ns: Nameserver, strategy: str, port: str) -> None:
     ns.replace(f"{port}{SERVICE}", SRV=[f"0 100 4369 {SERVICE}."])
     ns.set_addresses(f"x.{SERVICE}", ["127.0.8.1"])
     config: dict[str, object] = {"query": f"{port}{SERVICE}"}
@@ -155,14 +154,13 @@ def test_a_service_that_is_not_headless_has_itself_for_a_target(ns: Nameserver, 
     found = read({**config, **ns.config}, strategy)
     assert (found.status, found.nodes) == (FAILED, ())
     option = "config.query" if strategy == "dns_srv" else "config.service"
-    assert found.reasons == (
-        f"{option}: {SERVICE} is a ClusterIP Service (a virtual IP): use its headless Service, which has"
-        " clusterIP: None",
-    )
+    (reason,) = found.reasons
+    assert reason.startswith(f"{option}: {SERVICE} is a ClusterIP Service")
+    assert "headless" in reason
 
 
-def test_pods_that_share_a_hostname_are_doubtful(ns: Nameserver) -> None:
-    """D2: a Deployment whose pods have the same hostname and subdomain."""
+def test_pods_that_share_a_hostname_make_the_discovery_partial(ns: Nameserver) -> None:
+    """The pods of a Deployment all have the same hostname and subdomain."""
     ns.replace(SERVICE, SRV=[f"0 50 4369 app.{SERVICE}."])
     ns.set_addresses(f"app.{SERVICE}", ["127.0.8.1", "127.0.8.2", "::1"])
     config = {"service": "app", "namespace": "prod", "cluster_domain": "cluster.test", **ns.config}
@@ -171,7 +169,7 @@ def test_pods_that_share_a_hostname_are_doubtful(ns: Nameserver) -> None:
     assert "2 IPv4 addresses share the target" in found.reasons[0]
 
 
-def test_a_malformed_service_is_said(ns: Nameserver) -> None:
+def test_invalid_service_name_is_rejected(ns: Nameserver) -> None:
     config = {"service": "app.", "namespace": "prod", **ns.config}
     with pytest.raises(OptionError, match=r"config.service: 'app..prod.svc.cluster.local'"):
         read(config, "kubernetes_dns_srv")

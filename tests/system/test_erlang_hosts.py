@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``erlang_hosts`` with a real Erlang, which says what the file means, and real epmds and nodes."""
+"""Strategy ``erlang_hosts`` with real epmds and nodes, and Erlang itself as the reference parser of the file."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ FILES = [
     ".",
     "'a.test',.",
 ]
-"""Hosts or nothing of the kind, for Erlang as for us."""
+"""Valid and invalid hosts files, on which Erlang and this parser must agree."""
 
 
 def read(file: Path, **config: object) -> Discovery:
@@ -65,7 +65,7 @@ def write(directory: Path, *names: str) -> Path:
 
 
 def erl(expression: str, directory: Path) -> list[str]:
-    """The lines that an expression prints."""
+    """Evaluate an Erlang expression and return the lines that it prints."""
     done = subprocess.run(
         ["erl", "-noshell", "-eval", f"{expression}, halt()."],
         cwd=directory,
@@ -78,7 +78,7 @@ def erl(expression: str, directory: Path) -> list[str]:
     return done.stdout.splitlines()
 
 
-def test_a_file_means_what_it_means_to_erlang(tmp_path: Path) -> None:
+def test_hosts_file_is_parsed_as_erlang_parses_it(tmp_path: Path) -> None:
     for number, text in enumerate(FILES):
         (tmp_path / str(number)).write_text(text, encoding="latin-1")
     hosts = 'lists:join(" ", [io_lib:format("~s", [Host]) || Host <- Hosts])'
@@ -94,21 +94,21 @@ def test_a_file_means_what_it_means_to_erlang(tmp_path: Path) -> None:
     assert [ours(text) for text in FILES] == theirs
 
 
-def test_the_file_is_sought_where_erlang_seeks_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hosts_file_is_searched_where_erlang_searches(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "home").mkdir()
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("HOME", str(tmp_path / "home"))
     with pytest.raises(DiscoveryError) as caught:
         hosts_in(None)
     (root,) = erl('io:format("~s~n", [code:root_dir()])', tmp_path)
-    assert f"there is no {tmp_path}/{NAME} and no {tmp_path}/home/{NAME} and no {root}/{NAME}: " in str(caught.value)
+    assert f"tried {tmp_path}/{NAME}, {tmp_path}/home/{NAME}, {root}/{NAME};" in str(caught.value)
 
     for place in (tmp_path / "home", tmp_path):
         write(place, f"{place.name}.test")
         assert hosts_in(None) == erl('[io:format("~s~n", [H]) || H <- net_adm:host_file()]', tmp_path)
 
 
-def test_the_nodes_of_a_host_are_the_nodes_and_hidden_ones_too(tmp_path: Path) -> None:
+def test_all_nodes_of_a_host_are_discovered_including_hidden_nodes(tmp_path: Path) -> None:
     address = loopback_addresses(1)[0]
     with beam.epmd(address) as port, ExitStack() as stack:
         file = write(tmp_path, address)
@@ -121,7 +121,7 @@ def test_the_nodes_of_a_host_are_the_nodes_and_hidden_ones_too(tmp_path: Path) -
         assert all(1024 <= node.attributes["port"] < 65536 for node in found.nodes)
 
 
-def test_silent_hosts_are_asked_all_at_once(tmp_path: Path) -> None:
+def test_unresponsive_hosts_are_queried_concurrently(tmp_path: Path) -> None:
     addresses = loopback_addresses(50)
     port = free_port(addresses[0])
     with ExitStack() as stack:
@@ -133,25 +133,25 @@ def test_silent_hosts_are_asked_all_at_once(tmp_path: Path) -> None:
     assert found.reasons[0].startswith(f"host {addresses[0]}: epmd on {addresses[0]}:{port} accepted the connection")
 
 
-def test_something_else_than_an_epmd_or_no_such_host_fails(tmp_path: Path) -> None:
+def test_discovery_fails_if_hosts_are_unknown_or_run_no_epmd(tmp_path: Path) -> None:
     with nameserver(address="127.0.0.1") as other:
         found = read(write(tmp_path, "127.0.0.1", "no-such-host.invalid"), epmd_port=other.port, timeout=2)
     assert (found.status, found.nodes, len(found.reasons)) == (FAILED, (), 2)
     assert found.reasons[1].startswith("host no-such-host.invalid: host 'no-such-host.invalid'")
 
 
-def test_the_module_looks_in_its_own_directory(ansible: Ansible, tmp_path: Path) -> None:
+def test_module_searches_its_working_directory(ansible: Ansible, tmp_path: Path) -> None:
     with beam.epmd() as port:
         config = {"epmd_port": port}
         failed = result_of(ansible.task("selfheal.cluster.nodes_info", strategy="erlang_hosts", config=config))
         assert failed["status"] == FAILED
-        assert f"there is no {tmp_path}/{NAME}" in failed["msg"]
+        assert f"not found: tried {tmp_path}/{NAME}" in failed["msg"]
         write(tmp_path, "127.0.0.1")
         found = ansible.module("selfheal.cluster.nodes_info", strategy="erlang_hosts", config=config)
         assert (found["status"], found["nodes"]) == (COMPLETE, [])
 
 
-def test_the_mesh_follows_the_file_and_a_host_that_does_not_answer_costs_nobody_a_link(tmp_path: Path) -> None:
+def test_mesh_follows_the_file_and_unreachable_host_causes_no_disconnect(tmp_path: Path) -> None:
     with network(3) as net, hosts(net) as nodes:
         addresses = [host.address for host in net.hosts]
         source = {"strategy": "erlang_hosts", "config": {"hosts_file": str(write(tmp_path, *addresses)), "timeout": 2}}

@@ -37,7 +37,7 @@ from tests.harness.sources.gossip import (
 )
 
 SECRET = "a-secret-of-the-tests"
-SHORTLY = 0.5
+LISTEN_SECONDS = 0.5
 
 
 @pytest.fixture(scope="module")
@@ -51,95 +51,102 @@ def port() -> int:
     return free_udp_port()
 
 
-def hear(port: int, **config: Any) -> dict[str, Any]:
-    config = {"multicast_if": LOOPBACK, "listen": SHORTLY, "port": port, **config}
+def discover_gossip(port: int, **config: Any) -> dict[str, Any]:
+    config = {"multicast_if": LOOPBACK, "listen": LISTEN_SECONDS, "port": port, **config}
     return listing({"topology": "chat", "strategy": "gossip", "config": config})
 
 
 def failure(port: int, **config: Any) -> str:
-    found = hear(port, **config)
+    found = discover_gossip(port, **config)
     assert (found["status"], found["nodes"]) == ("failed", {})
     (reason,) = found["reasons"]
     return str(reason)
 
 
-def test_the_heartbeats_of_old_and_new_nodes(nodes: list[Beam], port: int) -> None:
+def test_heartbeats_of_old_and_new_otp_releases_are_accepted(nodes: list[Beam], port: int) -> None:
     with (
         heartbeats(nodes[0], port),
         heartbeats(nodes[1], port, atoms=LATIN_1_ATOMS),
         heartbeats(nodes[2], port, atoms=UTF_8_ATOMS),
     ):
-        found = hear(port)
+        found = discover_gossip(port)
     assert found["nodes"] == {node.name: node.address for node in nodes}
     assert set(map(tuple, found["heard_from"].values())) == {(LOOPBACK,)}
     assert (found["status"], found["reasons"], found["authoritative"]) == ("complete", [], False)
 
 
-def test_the_same_with_a_secret(nodes: list[Beam], port: int) -> None:
+def test_encrypted_heartbeats_need_the_matching_secret(nodes: list[Beam], port: int) -> None:
     with (
         heartbeats(nodes[0], port, secret=SECRET),
         heartbeats(nodes[1], port, secret=SECRET, atoms=LATIN_1_ATOMS),
         heartbeats(nodes[2], port, secret=SECRET, atoms=UTF_8_ATOMS),
     ):
-        found = hear(port, secret=SECRET)
+        found = discover_gossip(port, secret=SECRET)
         assert found["nodes"] == {node.name: node.address for node in nodes}
         assert (found["status"], found["reasons"]) == ("complete", [])
 
         reason = failure(port, secret="another secret")
-        assert f"no node was heard in 0.5 s on multicast group {GROUP}, port {port}, interface 127.0.0.1: " in reason
-        assert "packets from 127.0.0.1: not decrypted; check config.secret" in reason
+        assert (
+            f"no heartbeat was received in 0.5 s on multicast group {GROUP}, port {port}, interface 127.0.0.1: "
+            in reason
+        )
+        assert "packets from 127.0.0.1: decryption failed; check config.secret" in reason
         assert "another secret" not in reason
-        assert "packets from 127.0.0.1: encrypted as it seems, and config.secret is not set" in failure(port)
+        assert "packets from 127.0.0.1: apparently encrypted, but config.secret is not set" in failure(port)
 
 
-def test_plain_heartbeats_are_not_believed_while_a_secret_is_set(nodes: list[Beam], port: int) -> None:
+def test_plain_heartbeats_are_ignored_while_a_secret_is_set(nodes: list[Beam], port: int) -> None:
     with heartbeats(nodes[0], port):
-        assert "127.0.0.1: plain heartbeats, not believed while config.secret is set" in failure(port, secret=SECRET)
+        assert "127.0.0.1: unencrypted heartbeats are ignored while config.secret is set" in failure(
+            port, secret=SECRET
+        )
         with heartbeats(nodes[1], port, secret=SECRET), heartbeats(nodes[2], port, secret="another secret"):
-            found = hear(port, secret=SECRET)
+            found = discover_gossip(port, secret=SECRET)
     assert found["status"] == "partial"
     assert list(found["nodes"]) == [nodes[1].name]
     assert [reason.partition(": ")[2].split(";")[0] for reason in found["reasons"]] == [
-        "not decrypted",
-        "plain heartbeats, not believed while config.secret is set",
+        "decryption failed",
+        "unencrypted heartbeats are ignored while config.secret is set",
     ]
 
 
-def test_an_erlang_without_a_name_is_no_node(nodes: list[Beam], port: int) -> None:
+def test_heartbeat_from_an_unnamed_vm_is_ignored(nodes: list[Beam], port: int) -> None:
     with heartbeats(nodes[0], port, name="nonode@nohost"):
-        assert "from an Erlang without a node name" in failure(port)
+        assert "without a node name" in failure(port)
 
 
-def test_silence(port: int) -> None:
+def test_no_packets_fails_the_discovery_after_the_listen_time(port: int) -> None:
     start = time.monotonic()
     with within(0.3, work=2):
         reason = failure(port, listen=0.3)
     assert time.monotonic() - start >= 0.3
-    assert f"no node was heard in 0.3 s on multicast group {GROUP}, port {port}" in reason
-    assert "no packet came at all; check config.port, config.multicast_addr and config.multicast_if" in reason
+    assert f"no heartbeat was received in 0.3 s on multicast group {GROUP}, port {port}" in reason
+    assert "no packet arrived; check config.port, config.multicast_addr and config.multicast_if" in reason
 
 
 @pytest.mark.parametrize("secret", [None, SECRET], ids=["plain", "encrypted"])
-def test_a_flood_of_hostile_packets(nodes: list[Beam], port: int, secret: str | None) -> None:
+def test_nodes_are_discovered_during_a_flood_of_invalid_packets(
+    nodes: list[Beam], port: int, secret: str | None
+) -> None:
     with all_send(nodes, port, secret=secret), flood(port):
         start = time.monotonic()
         with within(3, work=4):
-            found = hear(port, secret=secret, listen=3)
+            found = discover_gossip(port, secret=secret, listen=3)
         assert time.monotonic() - start >= 3
     assert set(found["nodes"]) == {node.name for node in nodes}
     assert (found["status"], found["authoritative"]) == ("partial", False)
-    assert any("one sender sent more than 1000 in a second" in reason for reason in found["reasons"])
+    assert any("one sender sent more than 1000 packets" in reason for reason in found["reasons"])
 
 
-def test_a_flood_of_heartbeats_of_one_node(nodes: list[Beam], port: int) -> None:
-    """Nothing in it is unreadable, but what it crowded out is missing."""
+def test_flood_of_valid_heartbeats_makes_the_discovery_partial(nodes: list[Beam], port: int) -> None:
+    """Every packet is valid, but the flood may have displaced other heartbeats."""
     with heartbeats(nodes[0], port), flood(port, valid=True):
-        found = hear(port, listen=1.5)
+        found = discover_gossip(port, listen=1.5)
     assert found["status"] == "partial"
     assert set(found["nodes"]) == {nodes[0].name, "fake@host"}
 
 
-def test_what_is_lost_because_it_came_too_fast_is_known(port: int) -> None:
+def test_packets_dropped_by_the_kernel_are_counted(port: int) -> None:
     with open_socket(Channel(GROUP, port, True, LOOPBACK)) as sock, sender() as source:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         assert dropped(sock) == 0
@@ -161,8 +168,8 @@ def sender() -> socket.socket:
     return sock
 
 
-def test_nothing_is_heard_of_a_group_before_it_is_joined(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Somebody else on this machine has joined it, on whichever interface."""
+def test_group_packets_are_not_received_before_joining(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Another program on this machine has already joined the group, possibly on another interface."""
     with sender() as source, sender() as member:
         member.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, _membership())
 
@@ -180,8 +187,8 @@ def _membership() -> bytes:
     return socket.inet_aton(GROUP) + socket.inet_aton(LOOPBACK)
 
 
-def test_a_node_on_this_machine_keeps_what_is_sent_to_it_alone(nodes: list[Beam], port: int) -> None:
-    """The listener has the same port as the node, and is the last that opened it."""
+def test_listener_does_not_steal_unicast_packets_from_a_local_node(nodes: list[Beam], port: int) -> None:
+    """The listener shares the node's port and opens it last."""
     nodes[0].eval(
         f"{{ok, Socket}} = gen_udp:open({port}, [binary, {{reuseaddr, true}}, {{active, false}}]), put(socket, Socket)"
     )
@@ -197,12 +204,12 @@ def test_a_node_on_this_machine_keeps_what_is_sent_to_it_alone(nodes: list[Beam]
     assert received == "to the node"
 
 
-def test_a_port_that_another_program_keeps_for_itself(port: int) -> None:
+def test_port_in_exclusive_use_is_reported(port: int) -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as other:
         other.bind(("", port))
         reason = failure(port)
     assert reason.startswith(f"config.port: cannot listen on multicast group {GROUP}, port {port}, ")
-    assert "another program has the port and doesn't share it" in reason
+    assert "another program uses the port and does not share it" in reason
 
 
 @pytest.mark.parametrize(
@@ -226,26 +233,26 @@ def test_a_port_that_another_program_keeps_for_itself(port: int) -> None:
         ),
     ],
 )
-def test_an_address_that_is_not_here(port: int, config: dict[str, Any], text: str) -> None:
-    assert hear(port, **config)["error"].startswith(text)
+def test_address_that_is_not_local_is_rejected(port: int, config: dict[str, Any], text: str) -> None:
+    assert discover_gossip(port, **config)["error"].startswith(text)
 
 
-def test_broadcasts(nodes: list[Beam], port: int) -> None:
+def test_broadcast_heartbeats_are_received(nodes: list[Beam], port: int) -> None:
     address = "127.255.255.255"
     with all_send(nodes, port, address=address, broadcast=True, secret=SECRET):
-        found = hear(port, multicast_if=None, broadcast_only=True, multicast_addr=address, secret=SECRET)
+        found = discover_gossip(port, multicast_if=None, broadcast_only=True, multicast_addr=address, secret=SECRET)
     assert (found["status"], set(found["nodes"])) == ("complete", {node.name for node in nodes})
     assert f"on broadcast address {address}, port {port}: " in failure(
         port, multicast_if=None, broadcast_only=True, multicast_addr=address
     )
 
 
-def test_a_network_that_breaks_down_while_listening(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_network_error_while_listening_fails_the_discovery(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
     def broken(*_arguments: object) -> None:
         raise OSError(errno.ENETDOWN, "Network is down")
 
     monkeypatch.setattr("socket.socket.recvfrom", broken)
-    assert failure(port).endswith("interface 127.0.0.1 broke off: Network is down")
+    assert failure(port).endswith("interface 127.0.0.1 failed: Network is down")
 
 
 def test_without_cryptography_a_secret_is_a_clear_error(
@@ -253,13 +260,13 @@ def test_without_cryptography_a_secret_is_a_clear_error(
 ) -> None:
     for name in ("cryptography", "cryptography.hazmat.primitives.ciphers", "cryptography.hazmat.primitives.padding"):
         monkeypatch.setitem(sys.modules, name, None)
-    assert hear(port, secret=SECRET)["error"].endswith("-m pip install cryptography")
+    assert discover_gossip(port, secret=SECRET)["error"].endswith("-m pip install cryptography")
     with heartbeats(nodes[0], port):
-        assert hear(port)["status"] == "complete"
+        assert discover_gossip(port)["status"] == "complete"
 
 
-def test_the_module_and_the_inventory(nodes: list[Beam], port: int, ansible: Ansible) -> None:
-    config = {"port": port, "multicast_if": LOOPBACK, "multicast_ttl": 1, "listen": SHORTLY, "secret": SECRET}
+def test_module_and_inventory_discover_gossiping_nodes(nodes: list[Beam], port: int, ansible: Ansible) -> None:
+    config = {"port": port, "multicast_if": LOOPBACK, "multicast_ttl": 1, "listen": LISTEN_SECONDS, "secret": SECRET}
     file = ansible.home / "app.cluster.yml"
     file.write_text(
         json.dumps(

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Strategy ``gossip`` among hosts on one network segment, and whole rounds from what is heard."""
+"""Strategy ``gossip`` with several hosts on one network segment, including full converge runs."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ LISTEN = 1.0
 
 @pytest.fixture(scope="module")
 def net() -> Iterator[Lan]:
-    """The controller's host, three hosts with a node, and somebody else's."""
+    """Five hosts: the controller, three with a node each, and an unrelated host."""
     with lan(5) as net:
         yield net
 
@@ -36,7 +36,7 @@ def nodes(net: Lan) -> Iterator[list[Beam]]:
         yield nodes
 
 
-def hear(host: Host, **config: Any) -> dict[str, Any]:
+def discover_gossip(host: Host, **config: Any) -> dict[str, Any]:
     return host.run("discover", {"config": {"listen": LISTEN, **config}})
 
 
@@ -51,61 +51,61 @@ def converge(host: Host, nodes: Sequence[Beam], policy: dict[str, Any] | None = 
     )
 
 
-def test_with_libclusters_defaults_everybody_on_the_segment_is_heard(controller: Host, nodes: list[Beam]) -> None:
+def test_all_nodes_on_the_segment_are_discovered_with_libcluster_defaults(controller: Host, nodes: list[Beam]) -> None:
     with all_send(nodes, interface=None):
-        found = hear(controller)
+        found = discover_gossip(controller)
     assert (found["status"], found["authoritative"]) == ("complete", False)
     assert found["heard_from"] == {node.name: [node.address] for node in nodes}
 
 
-def test_broadcasts(net: Lan, controller: Host, nodes: list[Beam]) -> None:
+def test_subnet_and_global_broadcasts_are_received(net: Lan, controller: Host, nodes: list[Beam]) -> None:
     for address in (net.broadcast, "255.255.255.255"):
         with all_send(nodes, address=address, broadcast=True):
-            found = hear(controller, broadcast_only=True, multicast_addr=address)
+            found = discover_gossip(controller, broadcast_only=True, multicast_addr=address)
         assert (found["status"], found["nodes"]) == ("complete", {node.name: node.address for node in nodes})
 
 
-def test_what_is_sent_on_another_interface_is_not_heard(net: Lan, nodes: list[Beam]) -> None:
-    """The node has joined the group on loopback, and runs where the listener does."""
+def test_heartbeat_on_another_interface_is_not_received(net: Lan, nodes: list[Beam]) -> None:
+    """The node has joined the group on loopback, on the same host as the listener."""
     with heartbeats(nodes[0]):
-        found = hear(net.hosts[1], multicast_if=nodes[0].address)
-        assert "no packet came at all" in found["reasons"][0]
-        assert list(hear(net.hosts[1], multicast_if="127.0.0.1")["nodes"]) == [nodes[0].name]
+        found = discover_gossip(net.hosts[1], multicast_if=nodes[0].address)
+        assert "no packet arrived" in found["reasons"][0]
+        assert list(discover_gossip(net.hosts[1], multicast_if="127.0.0.1")["nodes"]) == [nodes[0].name]
 
 
 @pytest.mark.parametrize("secret", [None, SECRET], ids=["plain", "encrypted"])
-def test_a_hostile_host_keeps_nobody_from_being_heard(
+def test_flooding_host_does_not_hide_the_nodes(
     net: Lan, controller: Host, nodes: list[Beam], secret: str | None
 ) -> None:
     config = {"secret": secret} if secret else {}
     with all_send(nodes, interface=None, secret=secret), flood(host=net.hosts[4]):
-        found = hear(controller, **config)
+        found = discover_gossip(controller, **config)
     assert found["status"] == "partial"
     assert found["nodes"] == {node.name: node.address for node in nodes}
     assert all(net.hosts[4].address in reason for reason in found["reasons"] if " packets from " in reason)
 
 
-def test_a_secret_that_does_not_fit_changes_nothing_and_says_so(controller: Host, nodes: list[Beam]) -> None:
+def test_wrong_secret_fails_and_changes_nothing(controller: Host, nodes: list[Beam]) -> None:
     with all_send(nodes, interface=None, secret=SECRET):
         result = converge(controller, nodes, {"prune_unauthoritative": True, "allow_empty": True}, secret="another")
     assert (result["failed"], result["changed"]) == (True, False)
-    assert "from 10.65.0.2, 10.65.0.3, 10.65.0.4: not decrypted; check config.secret" in result["msg"]
+    assert "from 10.65.0.2, 10.65.0.3, 10.65.0.4: decryption failed; check config.secret" in result["msg"]
     assert not any(node.peers() for node in nodes)
 
 
-def test_a_host_without_a_way_to_the_group(net: Lan) -> None:
+def test_missing_multicast_route_is_reported(net: Lan) -> None:
     host = net.hosts[4]
     host.remove_route()
     try:
-        assert hear(host)["error"].startswith(
+        assert discover_gossip(host)["error"].startswith(
             "config.multicast_if: the system has no route to 233.252.1.32: set this to the address of"
         )
-        assert "no packet came at all" in hear(host, multicast_if=host.address)["reasons"][0]
+        assert "no packet arrived" in discover_gossip(host, multicast_if=host.address)["reasons"][0]
     finally:
         host.add_route()
 
 
-def test_nodes_that_gossip_are_connected_and_one_that_does_not_is_kept(net: Lan, controller: Host) -> None:
+def test_gossiping_nodes_are_connected_and_a_quiet_node_is_kept_by_default(net: Lan, controller: Host) -> None:
     with (
         members(net.hosts[1:4], port=9101) as nodes,
         all_send(nodes[:2], interface=None, secret=SECRET),
@@ -122,7 +122,7 @@ def test_nodes_that_gossip_are_connected_and_one_that_does_not_is_kept(net: Lan,
         assert [(refused["node"], refused["reason"]) for refused in result["refused"]] == [
             (quiet.name, "unauthoritative")
         ]
-        # A packet that could not be read may have been its own.
+        # The unreadable packets may be the quiet node's heartbeats.
         with heartbeats(quiet, interface=None):
             result = converge(controller, nodes, {"prune_unauthoritative": True}, secret=SECRET)
         assert (result["status"], result["pruned"]) == ("partial", [])

@@ -25,7 +25,7 @@ def api() -> Iterator[KubeApi]:
         yield api
 
 
-def ask(api: KubeApi, **config: Any) -> Discovery:
+def run_discovery(api: KubeApi, **config: Any) -> Discovery:
     if "namespaces" not in config:
         config.setdefault("namespace", api.namespace)
     config = {"node_basename": "chat", **api.auth, **config}
@@ -48,7 +48,7 @@ def test_slices_give_the_pods_of_a_service_in_all_their_states(api: KubeApi) -> 
     )
     api.add_slice("chat-2", [api.endpoint("10.1.0.4", "chat-3", ready=None)], service="chat")
     api.add_slice("web-1", [api.endpoint("10.1.0.9", "web-0")], service="web")
-    found = ask(api, service_name="chat")
+    found = run_discovery(api, service_name="chat")
     assert (found.status, found.reasons) == ("complete", ())
     assert states(found) == {
         "chat@10.1.0.1": "ready",
@@ -61,23 +61,23 @@ def test_slices_give_the_pods_of_a_service_in_all_their_states(api: KubeApi) -> 
 def test_a_dual_stack_service_gives_one_node_a_pod(api: KubeApi) -> None:
     api.add_slice("a-v6", [api.endpoint("fd00:10::1", "chat-0")], service="chat", family="IPv6")
     api.add_slice("b-v4", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
-    found = ask(api, service_name="chat", page_size=1)
+    found = run_discovery(api, service_name="chat", page_size=1)
     assert [(node.name, node.address) for node in found.nodes] == [("chat@10.1.0.1", "10.1.0.1")]
 
 
-def test_ipv6_alone(api: KubeApi) -> None:
+def test_ipv6_only_service_is_discovered(api: KubeApi) -> None:
     api.add_slice("chat-v6", [api.endpoint("fd00:10:244::5", "chat-0")], service="chat", family="IPv6")
-    assert ask(api).names == {"chat@fd00:10:244::5"}
-    assert ask(api, mode="dns").names == {f"chat@fd00-10-244--5.{api.namespace}.pod.cluster.local"}
+    assert run_discovery(api).names == {"chat@fd00:10:244::5"}
+    assert run_discovery(api, mode="dns").names == {f"chat@fd00-10-244--5.{api.namespace}.pod.cluster.local"}
 
 
 @pytest.mark.parametrize("lookup", ["endpoint_slices", "endpoints", "pods"])
-def test_the_names_of_each_mode(api: KubeApi, lookup: str) -> None:
+def test_each_mode_builds_its_node_names(api: KubeApi, lookup: str) -> None:
     api.add_pod("chat-0", "10.1.0.1", hostname="chat-0", labels={"app": "chat"})
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0", hostname="chat-0")], service="chat")
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0", hostname="chat-0")])
     names = {
-        mode: ask(api, lookup=lookup, mode=mode, service_name="chat", cluster_domain="example.net").names
+        mode: run_discovery(api, lookup=lookup, mode=mode, service_name="chat", cluster_domain="example.net").names
         for mode in ("ip", "dns", "hostname")
     }
     assert names == {
@@ -87,30 +87,30 @@ def test_the_names_of_each_mode(api: KubeApi, lookup: str) -> None:
     }
 
 
-def test_endpoints_tell_ready_from_not_ready(api: KubeApi) -> None:
+def test_endpoints_distinguish_ready_from_not_ready(api: KubeApi) -> None:
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0")], [api.address("10.1.0.2", "chat-1")])
     api.add_endpoints("web", [api.address("10.1.0.9")])
-    found = ask(api, lookup="endpoints", service_name="chat")
+    found = run_discovery(api, lookup="endpoints", service_name="chat")
     assert found.status == "complete"
     assert states(found) == {"chat@10.1.0.1": "ready", "chat@10.1.0.2": "not_ready"}
 
 
 def test_truncated_endpoints_are_partial(api: KubeApi) -> None:
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0")], over_capacity=True)
-    found = ask(api, lookup="endpoints", service_name="chat")
+    found = run_discovery(api, lookup="endpoints", service_name="chat")
     assert (found.status, found.names) == ("partial", {"chat@10.1.0.1"})
     assert "truncated" in found.reasons[0]
     assert f"{api.namespace}/chat" in found.reasons[0]
 
 
-def test_pods_in_all_their_states(api: KubeApi) -> None:
+def test_pod_status_determines_the_node_state(api: KubeApi) -> None:
     api.add_pod("ready", "10.1.0.1")
     api.add_pod("starting", "10.1.0.2", ready=False)
     api.add_pod("leaving", "10.1.0.3", terminating=True)
     api.add_pod("pending", phase="Pending")
     api.add_pod("failed", "10.1.0.5", phase="Failed")
     api.add_pod("done", "10.1.0.6", phase="Succeeded")
-    found = ask(api, lookup="pods")
+    found = run_discovery(api, lookup="pods")
     assert found.status == "complete"
     assert states(found) == {
         "chat@10.1.0.1": "ready",
@@ -121,13 +121,13 @@ def test_pods_in_all_their_states(api: KubeApi) -> None:
 
 def test_a_dual_stack_pod_is_known_by_its_primary_address(api: KubeApi) -> None:
     api.add_pod("chat-0", "10.1.0.1", ips=["10.1.0.1", "fd00:10::1"])
-    assert ask(api, lookup="pods").names == {"chat@10.1.0.1"}
+    assert run_discovery(api, lookup="pods").names == {"chat@10.1.0.1"}
 
 
-def test_attributes_of_a_pod(api: KubeApi) -> None:
+def test_pod_attributes_are_returned(api: KubeApi) -> None:
     labels = {"app": "chat", "topology.kubernetes.io/zone": "z1"}
     api.add_pod("chat-0", "10.1.0.1", labels=labels, annotations={"note": "{{ 1 + 1 }}"})
-    (node,) = ask(api, lookup="pods").nodes
+    (node,) = run_discovery(api, lookup="pods").nodes
     assert len(node.attributes["pod_uid"]) == 36
     assert {key: value for key, value in node.attributes.items() if key != "pod_uid"} == {
         "pod_name": "chat-0",
@@ -145,109 +145,107 @@ def test_attributes_of_a_pod(api: KubeApi) -> None:
     }
 
 
-def test_selectors(api: KubeApi) -> None:
+def test_label_and_field_selectors_filter_pods(api: KubeApi) -> None:
     api.add_pod("chat-0", "10.1.0.1", labels={"app": "chat", "tier": "a"})
     api.add_pod("chat-1", "10.1.0.2", labels={"app": "chat", "tier": "b"})
     api.add_pod("web-0", "10.1.0.3", labels={"app": "web"})
-    assert ask(api, lookup="pods", selector="app=chat").names == {"chat@10.1.0.1", "chat@10.1.0.2"}
-    assert ask(api, lookup="pods", selector="app in (chat, web),!tier").names == {"chat@10.1.0.3"}
-    assert ask(api, lookup="pods", field_selector="metadata.name=chat-1").names == {"chat@10.1.0.2"}
-    none = ask(api, lookup="pods", selector="app=nothing")
+    assert run_discovery(api, lookup="pods", selector="app=chat").names == {"chat@10.1.0.1", "chat@10.1.0.2"}
+    assert run_discovery(api, lookup="pods", selector="app in (chat, web),!tier").names == {"chat@10.1.0.3"}
+    assert run_discovery(api, lookup="pods", field_selector="metadata.name=chat-1").names == {"chat@10.1.0.2"}
+    none = run_discovery(api, lookup="pods", selector="app=nothing")
     assert (none.status, none.nodes) == ("complete", ())
 
 
 @pytest.mark.parametrize(("option", "value"), [("selector", "app=chat=web"), ("field_selector", "spec.colour=red")])
 def test_a_bad_selector_is_named(api: KubeApi, option: str, value: str) -> None:
     with pytest.raises(OptionError) as raised:
-        ask(api, lookup="pods", **{option: value})
+        run_discovery(api, lookup="pods", **{option: value})
     assert f"config.{option}: {value!r} is refused" in str(raised.value)
 
 
 def test_a_list_is_read_to_its_last_page(api: KubeApi) -> None:
     for number in range(1, 8):
         api.add_pod(f"chat-{number}", f"10.1.0.{number}")
-    found = ask(api, lookup="pods", page_size=3)
+    found = run_discovery(api, lookup="pods", page_size=3)
     assert (found.status, len(found.nodes)) == ("complete", 7)
 
 
-def test_many_namespaces(api: KubeApi) -> None:
+def test_nodes_are_listed_from_several_namespaces(api: KubeApi) -> None:
     api.add_pod("chat-0", "10.1.0.1")
     with api.another_namespace() as other:
         api.add_pod("chat-0", "10.2.0.1", namespace=other)
-        found = ask(api, lookup="pods", namespaces=[api.namespace, other, api.namespace])
+        found = run_discovery(api, lookup="pods", namespaces=[api.namespace, other, api.namespace])
         assert (found.status, found.names) == ("complete", {"chat@10.1.0.1", "chat@10.2.0.1"})
         assert {node.attributes["namespace"] for node in found.nodes} == {api.namespace, other}
 
 
 @pytest.mark.parametrize("lookup", ["endpoint_slices", "endpoints"])
-def test_a_service_scaled_to_nothing_is_empty_and_a_service_that_is_not_there_is_doubtful(
-    api: KubeApi, lookup: str
-) -> None:
+def test_service_without_pods_is_empty_but_missing_service_fails(api: KubeApi, lookup: str) -> None:
     api.add_slice("empty-1", [], service="empty")
     api.add_endpoints("empty")
-    empty = ask(api, lookup=lookup, service_name="empty")
+    empty = run_discovery(api, lookup=lookup, service_name="empty")
     assert (empty.status, empty.nodes) == ("complete", ())
-    gone = ask(api, lookup=lookup, service_name="gone")
+    gone = run_discovery(api, lookup=lookup, service_name="gone")
     assert gone.status == "failed"
     assert "'gone' (config.service_name)" in gone.reasons[0]
 
 
-def test_an_endpoint_without_a_pod(api: KubeApi) -> None:
+def test_endpoint_without_a_pod_needs_a_hostname_only_in_hostname_mode(api: KubeApi) -> None:
     api.add_slice("chat-1", [api.endpoint("10.1.0.1"), api.endpoint("10.1.0.2", hostname="b")], service="chat")
-    assert ask(api).names == {"chat@10.1.0.1", "chat@10.1.0.2"}
-    assert len(ask(api, mode="dns").nodes) == 2
-    found = ask(api, mode="hostname")
+    assert run_discovery(api).names == {"chat@10.1.0.1", "chat@10.1.0.2"}
+    assert len(run_discovery(api, mode="dns").nodes) == 2
+    found = run_discovery(api, mode="hostname")
     assert (found.status, found.names) == ("partial", {f"chat@b.chat.{api.namespace}.svc.cluster.local"})
     assert "needs a hostname" in found.reasons[0]
     assert "10.1.0.1" in found.reasons[0]
 
 
-def test_a_pod_that_comes_and_goes(api: KubeApi) -> None:
+def test_discovery_follows_pod_changes(api: KubeApi) -> None:
     api.add_pod("chat-0", "10.1.0.1")
-    assert len(ask(api, lookup="pods").nodes) == 1
+    assert len(run_discovery(api, lookup="pods").nodes) == 1
     api.set_ready("chat-0", False)
-    assert states(ask(api, lookup="pods")) == {"chat@10.1.0.1": "not_ready"}
+    assert states(run_discovery(api, lookup="pods")) == {"chat@10.1.0.1": "not_ready"}
     api.add_pod("chat-1", "10.1.0.2")
-    assert len(ask(api, lookup="pods").nodes) == 2
+    assert len(run_discovery(api, lookup="pods").nodes) == 2
     api.terminate_pod("chat-1")
-    assert states(ask(api, lookup="pods"))["chat@10.1.0.2"] == "terminating"
+    assert states(run_discovery(api, lookup="pods"))["chat@10.1.0.2"] == "terminating"
     api.remove_pod("chat-0")
-    assert states(ask(api, lookup="pods")) == {"chat@10.1.0.2": "terminating"}
+    assert states(run_discovery(api, lookup="pods")) == {"chat@10.1.0.2": "terminating"}
 
 
-def test_slices_and_endpoints_that_change(api: KubeApi) -> None:
+def test_discovery_follows_slice_and_endpoints_changes(api: KubeApi) -> None:
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0")])
     api.set_slice("chat-1", [api.endpoint("10.1.0.2", "chat-1")])
     api.set_endpoints("chat", [], [api.address("10.1.0.2", "chat-1")])
-    assert states(ask(api, service_name="chat")) == {"chat@10.1.0.2": "ready"}
-    assert states(ask(api, service_name="chat", lookup="endpoints")) == {"chat@10.1.0.2": "not_ready"}
+    assert states(run_discovery(api, service_name="chat")) == {"chat@10.1.0.2": "ready"}
+    assert states(run_discovery(api, service_name="chat", lookup="endpoints")) == {"chat@10.1.0.2": "not_ready"}
     api.remove_slice("chat-1")
     api.remove_endpoints("chat")
     for lookup in ("endpoint_slices", "endpoints"):
-        assert ask(api, service_name="chat", lookup=lookup).status == "failed"
+        assert run_discovery(api, service_name="chat", lookup=lookup).status == "failed"
 
 
 @pytest.mark.parametrize("lookup", ["endpoint_slices", "endpoints", "pods"])
-def test_a_watch_tells_of_a_change_and_of_nothing_else(api: KubeApi, lookup: str) -> None:
+def test_watch_reports_changes_only_in_its_namespace(api: KubeApi, lookup: str) -> None:
     api.add_pod("chat-0", "10.1.0.1")
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0")])
-    with watching(params_of(api, lookup=lookup)) as heard:
-        heard.await_change()
+    with watching(params_of(api, lookup=lookup)) as record:
+        record.await_change()
         with api.another_namespace() as other:
             api.add_pod("chat-0", "10.2.0.1", namespace=other)
-            assert heard.changes == 1
+            assert record.changes == 1
         api.set_ready("chat-0", False)
         api.set_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0", ready=False)])
         api.set_endpoints("chat", [], [api.address("10.1.0.1", "chat-0")])
-        heard.await_change()
-        assert heard.lines == []
-    assert states(ask(api, lookup=lookup, service_name="chat")) == {"chat@10.1.0.1": "not_ready"}
+        record.await_change()
+        assert record.lines == []
+    assert states(run_discovery(api, lookup=lookup, service_name="chat")) == {"chat@10.1.0.1": "not_ready"}
 
 
 def test_node_without_the_named_port_makes_the_discovery_partial(api: KubeApi) -> None:
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
-    found = ask(api, service_name="chat", port_name="dist")
+    found = run_discovery(api, service_name="chat", port_name="dist")
     assert (found.status, found.names) == ("partial", {"chat@10.1.0.1"})
     assert found.reasons == ("config.port_name: no single TCP port is named 'dist': chat@10.1.0.1",)

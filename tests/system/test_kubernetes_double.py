@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watches of the Kubernetes double, seen by the official client: what it takes for a watch is one."""
+"""Checks the Kubernetes double's watches against the official client."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def client(api: KubeDouble) -> Iterator[ApiClient]:
 
 
 def pods(api: KubeDouble, client: ApiClient, since: str, **more: Any) -> list[tuple[str, str]]:
-    """What one watch tells: types and names."""
+    """Run one watch and return the type and object name of each event."""
     stream = kubernetes.watch.Watch().stream(
         CoreV1Api(client).list_namespaced_pod,
         api.namespace,
@@ -53,7 +53,7 @@ def version(api: KubeDouble, client: ApiClient) -> str:
     return str(metadata.resource_version)
 
 
-def test_what_happens_after_a_version_is_told_in_order(api: KubeDouble, client: ApiClient) -> None:
+def test_events_after_a_version_arrive_in_order(api: KubeDouble, client: ApiClient) -> None:
     api.add_pod("a", "10.1.0.1")
     since = version(api, client)
     api.add_pod("b", "10.1.0.2")
@@ -65,13 +65,13 @@ def test_what_happens_after_a_version_is_told_in_order(api: KubeDouble, client: 
     assert int(version(api, client)) > int(since)
 
 
-def test_without_a_version_what_is_there_comes_first(api: KubeDouble, client: ApiClient) -> None:
+def test_watch_without_a_version_starts_with_existing_objects(api: KubeDouble, client: ApiClient) -> None:
     api.add_pod("a", "10.1.0.1")
     api.add_pod("b", "10.1.0.2")
     assert pods(api, client, "0") == [("ADDED", "a"), ("ADDED", "b")]
 
 
-def test_what_leaves_a_selector_is_deleted_and_what_enters_it_added(api: KubeDouble, client: ApiClient) -> None:
+def test_leaving_or_entering_a_selector_is_a_delete_or_an_add(api: KubeDouble, client: ApiClient) -> None:
     api.add_pod("a", "10.1.0.1", labels={"app": "chat"})
     api.add_pod("b", "10.1.0.2", labels={"app": "other"})
     since = version(api, client)
@@ -83,7 +83,7 @@ def test_what_leaves_a_selector_is_deleted_and_what_enters_it_added(api: KubeDou
     assert pods(api, client, since, field_selector="metadata.name=b") == [("MODIFIED", "b")]
 
 
-def test_an_endpoint_slice_changes(api: KubeDouble, client: ApiClient) -> None:
+def test_endpoint_slice_changes_are_delivered(api: KubeDouble, client: ApiClient) -> None:
     stream = kubernetes.watch.Watch().stream(
         DiscoveryV1Api(client).list_namespaced_endpoint_slice, api.namespace, timeout_seconds=20, _request_timeout=30
     )
@@ -94,7 +94,7 @@ def test_an_endpoint_slice_changes(api: KubeDouble, client: ApiClient) -> None:
     assert (event["type"], len(event["object"].endpoints)) == ("MODIFIED", 2)
 
 
-def test_a_version_that_was_forgotten_is_gone(api: KubeDouble, client: ApiClient) -> None:
+def test_compacted_version_gets_410(api: KubeDouble, client: ApiClient) -> None:
     api.add_pod("a", "10.1.0.1")
     since = version(api, client)
     api.compact()
@@ -104,7 +104,7 @@ def test_a_version_that_was_forgotten_is_gone(api: KubeDouble, client: ApiClient
     assert pods(api, client, version(api, client)) == []
 
 
-def test_a_selector_that_is_wrong_and_a_right_that_is_missing(api: KubeDouble, client: ApiClient) -> None:
+def test_invalid_selector_gets_400_and_missing_permission_gets_403(api: KubeDouble, client: ApiClient) -> None:
     with pytest.raises(ApiException) as raised:
         pods(api, client, "0", label_selector="a in b")
     assert raised.value.status == 400

@@ -36,7 +36,7 @@ def api() -> Iterator[KubeDouble]:
         yield api
 
 
-def ask(api: KubeDouble, **config: Any) -> Discovery:
+def run_discovery(api: KubeDouble, **config: Any) -> Discovery:
     if "namespaces" not in config:
         config.setdefault("namespace", api.namespace)
     config = {"node_basename": "chat", "lookup": "pods", **api.auth, **config}
@@ -44,12 +44,12 @@ def ask(api: KubeDouble, **config: Any) -> Discovery:
 
 
 def failure(api: KubeDouble, **config: Any) -> str:
-    """The one reason of a failed discovery; and the next discovery, when all is well again, is whole."""
-    found = ask(api, **config)
+    """Return the single reason of a failed discovery, after checking that discovery recovers once faults are healed."""
+    found = run_discovery(api, **config)
     assert (found.status, found.nodes, len(found.reasons)) == ("failed", (), 1)
     assert api.token not in found.reasons[0]
     api.heal()
-    assert len(ask(api).nodes) == 5
+    assert len(run_discovery(api).nodes) == 5
     return found.reasons[0]
 
 
@@ -61,20 +61,20 @@ def failure(api: KubeDouble, **config: Any) -> str:
             403,
             "403: pods is forbidden: User .* must allow the verb 'list' on 'pods' of apiGroup '' in namespace 'prod'",
         ),
-        (404, "404: .*does this server have /api/v1"),
+        (404, "404: .*provides /api/v1"),
         (410, "410: The provided"),
         (500, "500: Internal error occurred: the test said so"),
         (503, "503: "),
     ],
 )
-def test_an_error_status_fails_the_discovery_and_says_what_to_check(api: KubeDouble, code: int, advice: str) -> None:
+def test_http_error_fails_the_discovery_with_advice(api: KubeDouble, code: int, advice: str) -> None:
     api.fail(code)
     reason = failure(api)
     assert reason.startswith("list pods in namespace 'prod': https://127.0.0.1:")
     assert re.search(advice.replace("(", r"\("), reason)
 
 
-def test_too_many_requests_are_not_answered_with_more(api: KubeDouble) -> None:
+def test_retry_after_beyond_the_timeout_is_not_retried(api: KubeDouble) -> None:
     api.fail(429, headers={"Retry-After": "30"})
     with within(0, work=2):
         reason = failure(api)
@@ -86,7 +86,7 @@ def test_too_many_requests_are_not_answered_with_more(api: KubeDouble) -> None:
 def test_request_is_repeated_after_retry_after(api: KubeDouble, code: int) -> None:
     api.fail(code, headers={"Retry-After": "1"}, times=1)
     began = time.monotonic()
-    assert ask(api).status == "complete"
+    assert run_discovery(api).status == "complete"
     assert time.monotonic() - began >= 1
 
 
@@ -101,7 +101,7 @@ def test_a_redirect_is_not_followed(api: KubeDouble) -> None:
     assert " answered 302: " in failure(api)
 
 
-def test_the_servers_text_is_cut_and_cleared(api: KubeDouble) -> None:
+def test_server_message_is_shortened_and_masked(api: KubeDouble) -> None:
     api.fail(500, f"no\n\x1b[31m{api.token} {'x' * 9000}")
     reason = failure(api)
     assert "no [31m******** xxx" in reason
@@ -118,95 +118,95 @@ def test_the_servers_text_is_cut_and_cleared(api: KubeDouble) -> None:
         (b"[" * 100_000, "application/json", "not JSON"),
         (gzip.compress(b'{"kind": "PodList", "items": []}', mtime=0), "application/json", "not JSON"),
         (b"null", "application/json", "'NoneType' instead of 'PodList'"),
-        (b'{"kind": "PodList", "metadata": {}}', "application/json", "no proper 'items'"),
-        (b'{"kind": "PodList", "metadata": {}, "items": null}', "application/json", "no proper 'items'"),
-        (b'{"kind": "PodList", "metadata": {"continue": 5}, "items": []}', "application/json", "no proper 'items'"),
+        (b'{"kind": "PodList", "metadata": {}}', "application/json", "no valid 'items'"),
+        (b'{"kind": "PodList", "metadata": {}, "items": null}', "application/json", "no valid 'items'"),
+        (b'{"kind": "PodList", "metadata": {"continue": 5}, "items": []}', "application/json", "no valid 'items'"),
         (b'{"kind": "NodeList", "metadata": {}, "items": []}', "application/json", "'NodeList' instead of 'PodList'"),
         (b'{"kind": "Status", "status": "Failure"}', "application/json", "'Status' instead of 'PodList'"),
     ],
 )
-def test_an_answer_that_is_no_list_is_never_an_empty_list(
+def test_invalid_response_is_never_treated_as_an_empty_list(
     api: KubeDouble, body: bytes, content_type: str, text: str
 ) -> None:
     api.answer(body, content_type=content_type)
     assert text in failure(api)
 
 
-def test_a_forbidding_proxy(api: KubeDouble) -> None:
+def test_html_403_from_a_proxy_is_reported_as_not_kubernetes(api: KubeDouble) -> None:
     api.answer(b"<html>403</html>", code=403, content_type="text/html")
-    assert "answered 403: (no answer of a Kubernetes API server, but 'text/html" in failure(api)
+    assert "answered 403: (not a Kubernetes API response: 'text/html" in failure(api)
 
 
-def test_an_honest_empty_list_is_complete(api: KubeDouble) -> None:
+def test_valid_empty_list_is_complete(api: KubeDouble) -> None:
     api.answer(b'{"kind": "PodList", "metadata": {}, "items": []}')
-    found = ask(api)
+    found = run_discovery(api)
     assert (found.status, found.nodes) == ("complete", ())
 
 
 @pytest.mark.parametrize("fault", ["hang", "drip"])
-def test_a_server_that_does_not_come_to_an_end_gets_one_time_out(api: KubeDouble, fault: str) -> None:
+def test_hanging_or_slow_server_costs_one_timeout(api: KubeDouble, fault: str) -> None:
     getattr(api, fault)()
     with within(2):
         reason = failure(api, timeout=2)
-        assert "no complete answer within 2 s (config.timeout)" in reason
+        assert "no complete response within 2 s (config.timeout)" in reason
 
 
-def test_what_did_not_come_to_an_end_leaves_nothing_behind(api: KubeDouble) -> None:
+def test_timed_out_request_leaks_no_thread_or_socket(api: KubeDouble) -> None:
     before = Held()
     api.drip()
     for _time in range(3):
-        assert ask(api, timeout=2).status == "failed"
+        assert run_discovery(api, timeout=2).status == "failed"
     before.await_given_back()
 
 
-def test_a_connection_that_is_closed_in_the_middle(api: KubeDouble) -> None:
+def test_connection_closed_mid_response_fails_the_discovery(api: KubeDouble) -> None:
     api.hang_up()
-    assert "broke off" in failure(api)
+    assert "connection lost" in failure(api)
 
 
-def test_a_server_that_is_not_there(api: KubeDouble) -> None:
+def test_unreachable_server_fails_the_discovery(api: KubeDouble) -> None:
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     assert "Connection refused; check config.host" in failure(api, host=f"https://127.0.0.1:{port}")
 
 
-def test_a_name_that_is_not_there(api: KubeDouble) -> None:
+def test_unresolvable_server_fails_the_discovery(api: KubeDouble) -> None:
     assert "check config.host" in failure(api, host="https://api.invalid:6443")
 
 
-def test_an_answer_that_is_too_large(api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_oversized_response_fails_the_discovery(api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(listing, "MAX_BYTES", 1 << 20)
     api.answer(b'{"kind": "PodList", "metadata": {}, "items": [' + b" " * (1 << 20) + b"]}")
     assert "larger than 1 MiB; narrow config.selector" in failure(api)
 
 
-def test_a_page_that_fails_fails_the_whole(api: KubeDouble) -> None:
+def test_failed_page_fails_the_discovery(api: KubeDouble) -> None:
     api.fail(500, page=3)
     assert "answered 500" in failure(api, page_size=2)
 
 
 def test_a_list_that_expires_is_read_again_from_its_start(api: KubeDouble) -> None:
     api.fail(410, page=2, times=1)
-    found = ask(api, page_size=2)
+    found = run_discovery(api, page_size=2)
     assert (found.status, len(found.nodes)) == ("complete", 5)
     assert ["continue" in request.query for request in api.requests] == [False, True, False, True, True]
 
 
-def test_a_list_that_expires_for_ever_fails(api: KubeDouble) -> None:
+def test_list_that_keeps_expiring_fails_the_discovery(api: KubeDouble) -> None:
     api.fail(410, page=2)
-    assert "4 times in a row the list expired" in failure(api, page_size=2)
+    assert "expired 4 times" in failure(api, page_size=2)
 
 
-def test_pages_without_end(api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_endless_pagination_fails_the_discovery(api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(listing, "MAX_PAGES", 10)
     api.answer(json.dumps({"kind": "PodList", "metadata": {"continue": "more"}, "items": []}).encode())
     assert "more than 10 pages" in failure(api)
 
 
-def test_a_namespace_that_fails_makes_the_others_partial(api: KubeDouble) -> None:
+def test_one_failed_namespace_makes_the_discovery_partial(api: KubeDouble) -> None:
     api.add_pod("chat-9", "10.2.0.9", namespace="b")
     api.fail(403, namespace="a")
-    found = ask(api, namespaces=["a", "b", "prod"])
+    found = run_discovery(api, namespaces=["a", "b", "prod"])
     assert (found.status, len(found.nodes)) == ("partial", 6)
     assert len(found.reasons) == 1
     assert "in namespace 'a'" in found.reasons[0]
@@ -214,21 +214,24 @@ def test_a_namespace_that_fails_makes_the_others_partial(api: KubeDouble) -> Non
 
 def test_all_namespaces_failing_is_a_failure(api: KubeDouble) -> None:
     api.fail(403)
-    found = ask(api, namespaces=["a", "b"])
+    found = run_discovery(api, namespaces=["a", "b"])
     assert found.status == "failed"
     assert "namespace 'a'" in found.reasons[0]
     assert "namespace 'b'" in found.reasons[0]
 
 
-def test_a_dead_server_is_not_asked_once_more_for_each_namespace(api: KubeDouble) -> None:
+def test_remaining_namespaces_are_skipped_after_a_timeout(api: KubeDouble) -> None:
     api.hang(namespace="b")
-    found = ask(api, namespaces=["prod", "b", "c", "d"], timeout=2)
+    found = run_discovery(api, namespaces=["prod", "b", "c", "d"], timeout=2)
     assert (found.status, len(found.nodes), len(found.reasons)) == ("partial", 5, 3)
-    assert found.reasons[1:] == ("namespace 'c': not asked any more", "namespace 'd': not asked any more")
+    assert found.reasons[1:] == (
+        "namespace 'c': skipped after the previous error",
+        "namespace 'd': skipped after the previous error",
+    )
 
 
-def test_every_list_is_a_fresh_read(api: KubeDouble) -> None:
-    ask(api, page_size=2)
+def test_list_requests_bypass_the_cache_of_the_api_server(api: KubeDouble) -> None:
+    run_discovery(api, page_size=2)
     assert len(api.requests) == 3
     assert all("resourceVersion" not in request.query for request in api.requests)
     assert {request.query["limit"] for request in api.requests} == {"2"}
@@ -241,6 +244,6 @@ def test_one_malformed_object_hides_no_other(api: KubeDouble) -> None:
         "junk",
     ]
     api.answer(json.dumps({"kind": "PodList", "metadata": {}, "items": items}).encode())
-    found = ask(api)
+    found = run_discovery(api)
     assert (found.status, found.names) == ("partial", {"chat@10.1.0.1"})
     assert found.reasons == ("an object is malformed: prod/b and 1 more",)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a long list of large pods takes of memory and time."""
+"""Memory use and page prefetching when listing many large pods."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from tests.benchmarks.api import NAMESPACE, api, pods
 from tests.benchmarks.discover_pods import discovered
 from tests.benchmarks.raw_get import PAGE
 from tests.harness.held import Held
-from tests.harness.kubernetes.asking import ask, failed
+from tests.harness.kubernetes.access import discover_pods, failure_reason
 from tests.harness.kubernetes.double import any_kube_api, kube_api
-from tests.harness.kubernetes.watching import PATIENCE, params_of
+from tests.harness.kubernetes.watching import WAIT_TIMEOUT, params_of
 from tests.harness.waiting import wait_until
 
 
@@ -34,29 +34,31 @@ def _peak(work: Callable[[], object]) -> int:
         tracemalloc.stop()
 
 
-def test_a_list_takes_less_than_one_of_its_pages_would() -> None:
+def test_listing_uses_less_memory_than_one_fully_decoded_page() -> None:
     page = json.dumps(pods(PAGE)).encode()
     with api(3 * PAGE) as server:
         assert discovered(server.auth, NAMESPACE, "pods") == 3 * PAGE
         assert _peak(lambda: discovered(server.auth, NAMESPACE, "pods")) < _peak(lambda: json.loads(page))
 
 
-def test_a_label_is_not_left_out_for_its_name() -> None:
+def test_label_named_like_a_dropped_pod_field_is_kept() -> None:
     with any_kube_api() as cluster:
         cluster.add_pod("chat-0", "10.1.0.1", labels={"volumes": "chat"})
-        found = ask(**cluster.auth, namespace=cluster.namespace, node_basename=None, node_basename_label="volumes")
+        found = discover_pods(
+            **cluster.auth, namespace=cluster.namespace, node_basename=None, node_basename_label="volumes"
+        )
     assert found.names == {"chat@10.1.0.1"}
 
 
 @pytest.mark.double("it counts requests")
-def test_the_next_page_is_asked_for_early_and_given_up_with_the_list() -> None:
+def test_next_page_is_prefetched_and_aborted_with_the_list() -> None:
     with kube_api() as cluster:
         for number in (1, 2):
             cluster.add_pod(f"chat-{number}", f"10.1.0.{number}")
         cluster.hang(page=2)
 
         def take(_items: object) -> None:
-            wait_until(lambda: bool(cluster.faulted), PATIENCE, "the request for the second page")
+            wait_until(lambda: bool(cluster.faulted), WAIT_TIMEOUT, "the request for the second page")
             raise DiscoveryError("of no use")
 
         held, config = Held(), source_of(params_of(cluster)).config
@@ -65,8 +67,8 @@ def test_the_next_page_is_asked_for_early_and_given_up_with_the_list() -> None:
         held.await_threads()
 
 
-@pytest.mark.double("it makes up an answer")
-def test_a_page_that_goes_on_in_two_ways_fails_the_discovery() -> None:
+@pytest.mark.double("it injects a response")
+def test_page_with_conflicting_continue_tokens_fails_the_discovery() -> None:
     with kube_api() as cluster:
         cluster.answer(b'{"kind": "PodList", "metadata": {"continue": "a"}, "metadata": {}, "items": []}')
-        assert "two continue tokens" in failed(**cluster.auth)
+        assert "two continue tokens" in failure_reason(**cluster.auth)

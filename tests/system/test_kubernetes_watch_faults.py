@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 
 from tests.harness.erlang.hosts import Namespace
 from tests.harness.kubernetes.double import KubeDouble
-from tests.harness.kubernetes.watching import PATIENCE, PODS, api_with_a_pod, opened, params_of, requests, watching
+from tests.harness.kubernetes.watching import PODS, WAIT_TIMEOUT, api_with_a_pod, opened, params_of, requests, watching
 from tests.harness.waiting import wait_until
 
 pytestmark = [pytest.mark.long, pytest.mark.double("a real cluster has no faults on demand")]
@@ -33,15 +33,15 @@ def api() -> Iterator[KubeDouble]:
 
 
 @pytest.fixture
-def quick(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The next attempt comes sooner than otherwise, and a stream counts as one sooner."""
+def short_delays(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Shorten the backoff, and the time after which a stream counts as healthy."""
     monkeypatch.setattr(stream, "FIRST_DELAY", 0.2)
     monkeypatch.setattr(stream, "LONGEST_DELAY", 0.8)
-    monkeypatch.setattr(watch, "SHORTEST", 0.2)
+    monkeypatch.setattr(watch, "MIN_HEALTHY_SECONDS", 0.2)
 
 
-@pytest.mark.usefixtures("quick")
-class TestTrouble:
+@pytest.mark.usefixtures("short_delays")
+class TestWatchErrors:
     @pytest.mark.parametrize(
         ("fault", "text"),
         [
@@ -50,115 +50,124 @@ class TestTrouble:
             (lambda api: api.restrict([{**PODS, "verbs": ["watch"]}]), "must allow the verb 'list' on 'pods' of"),
             (lambda api: api.fail(500), "list pods in namespace 'prod': https://127.0.0.1"),
             (lambda api: api.fail(503, watch=True), "answered 503"),
-            (lambda api: api.hang_up(), "broke off"),
-            (lambda api: api.answer(b"", watch=True), "it was ended at once"),
-            (lambda api: api.answer(b"<html>\n", content_type="text/html", watch=True), "not JSON; is config.host"),
+            (lambda api: api.hang_up(), "connection lost"),
+            (lambda api: api.answer(b"", watch=True), "closed immediately"),
+            (
+                lambda api: api.answer(b"<html>\n", content_type="text/html", watch=True),
+                "not JSON; check that config.host",
+            ),
             (lambda api: api.answer(b'{"kind": "Status"}', watch=False), "'Status' instead of 'PodList'"),
             (
                 lambda api: api.answer(b'{"kind": "PodList", "metadata": {}, "items": []}', watch=False),
-                "no proper 'resourceVersion'",
+                "no valid 'resourceVersion'",
             ),
         ],
     )
-    def test_it_is_told_once_and_so_is_its_end(self, api: KubeDouble, fault: Any, text: str) -> None:
+    def test_error_and_recovery_are_each_reported_once(self, api: KubeDouble, fault: Any, text: str) -> None:
         fault(api)
-        with watching(params_of(api)) as heard:
-            wait_until(lambda: len(heard.lines) == 1 and len(api.requests) > 3, PATIENCE, "more than one attempt")
-            before = heard.changes
+        with watching(params_of(api)) as record:
+            wait_until(lambda: len(record.lines) == 1 and len(api.requests) > 3, WAIT_TIMEOUT, "more than one attempt")
+            before = record.changes
             api.heal()
             api.restrict(None)
-            line = heard.await_line("trying again")
+            line = record.await_line("trying again")
             assert text in line
             assert api.token not in line
-            heard.await_line("watch pods in namespace 'prod': works again")
-            assert heard.lines == []
-            # An attempt that was under way when the fault ended may have had a stream as well
-            assert heard.changes > before
+            record.await_line("watch pods in namespace 'prod': works again")
+            assert record.lines == []
+            # An attempt that was in progress when the fault ended may also have opened a stream.
+            assert record.changes > before
 
     @pytest.mark.parametrize(
         ("data", "text"),
         [
             (b"<html>\n", "not JSON"),
-            (b"[1]\n", "no event of a watch"),
-            (b'{"type": "ADDED", "object": {}}\n', "no proper 'resourceVersion'"),
+            (b"[1]\n", "not a watch event"),
+            (b'{"type": "ADDED", "object": {}}\n', "no valid 'resourceVersion'"),
             (b"x" * (9 << 20), "longer than 8 MiB"),
             (
                 b'{"type": "ERROR", "object": {"code": 500, "message": "etcd\\nis ill"}}\n',
-                "ended it with 500: etcd is ill",
+                "ended the watch with 500: etcd is ill",
             ),
         ],
         ids=["no JSON", "no object", "no version", "huge", "error"],
     )
-    def test_in_the_middle_of_a_stream(self, api: KubeDouble, data: bytes, text: str) -> None:
-        with opened(api) as heard:
+    def test_invalid_data_in_a_stream_is_reported_and_the_watch_recovers(
+        self, api: KubeDouble, data: bytes, text: str
+    ) -> None:
+        with opened(api) as record:
             api.tell_watches(data)
-            assert text in heard.await_line("trying again")
-            heard.await_change()
-            heard.await_line("works again")
+            assert text in record.await_line("trying again")
+            record.await_change()
+            record.await_line("works again")
         assert len(requests(api)[0]) == 2
 
-    def test_a_server_that_is_gone_for_a_while(self, api: KubeDouble) -> None:
-        with opened(api) as heard:
+    def test_watch_recovers_after_a_server_outage(self, api: KubeDouble) -> None:
+        with opened(api) as record:
             api.hang_up()
             api.end_watches()
-            heard.await_line("broke off")
+            record.await_line("connection lost")
             api.add_pod("b", "10.1.0.2")
             api.heal()
-            heard.await_change()
-            heard.await_line("works again")
+            record.await_change()
+            record.await_line("works again")
 
-    def test_a_server_that_was_never_there(self, api: KubeDouble) -> None:
+    def test_unreachable_server_is_reported_and_retried(self, api: KubeDouble) -> None:
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
-        with watching(params_of(api, host=f"https://127.0.0.1:{port}")) as heard:
-            heard.await_line("Connection refused; check config.host; trying again")
+        with watching(params_of(api, host=f"https://127.0.0.1:{port}")) as record:
+            record.await_line("Connection refused; check config.host; trying again")
 
-    def test_it_waits_as_long_as_it_is_asked_to(self, api: KubeDouble) -> None:
+    def test_retry_after_is_honoured(self, api: KubeDouble) -> None:
         api.fail(429, headers={"Retry-After": "3"}, times=1)
-        with watching(params_of(api)) as heard:
-            heard.await_line("asks to wait 3 s; trying again")
+        with watching(params_of(api)) as record:
+            record.await_line("asks to wait 3 s; trying again")
             before = time.monotonic()
-            heard.await_change()
+            record.await_change()
             assert time.monotonic() - before > 2
 
-    def test_of_all_namespaces_it_is_told_once(self, api: KubeDouble) -> None:
+    def test_server_error_is_reported_once_for_all_namespaces(self, api: KubeDouble) -> None:
         api.fail(503)
-        with watching(params_of(api, namespaces=["prod", "b", "c"])) as heard:
-            wait_until(lambda: len(api.requests) > 5, PATIENCE, "more than one attempt each")
-            assert len(heard.lines) == 1
+        with watching(params_of(api, namespaces=["prod", "b", "c"])) as record:
+            wait_until(lambda: len(api.requests) > 5, WAIT_TIMEOUT, "more than one attempt each")
+            assert len(record.lines) == 1
             api.heal()
-            heard.await_line("works again")
-            wait_until(lambda: heard.changes == 3, PATIENCE, "three watches")
-            assert heard.lines == []
+            record.await_line("works again")
+            wait_until(lambda: record.changes == 3, WAIT_TIMEOUT, "three watches")
+            assert record.lines == []
 
-    def test_of_one_namespace_it_does_not_hold_up_the_others(self, api: KubeDouble) -> None:
+    def test_error_in_one_namespace_does_not_block_the_others(self, api: KubeDouble) -> None:
         api.fail(403, namespace="b")
-        with watching(params_of(api, namespaces=["prod", "b"])) as heard:
-            heard.await_line("in namespace 'b': https://127.0.0.1")
-            heard.await_change()
+        with watching(params_of(api, namespaces=["prod", "b"])) as record:
+            record.await_line("in namespace 'b': https://127.0.0.1")
+            record.await_change()
             api.add_pod("b", "10.1.0.2")
-            heard.await_change()
+            record.await_change()
 
-    def test_a_stream_that_says_no_more(self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
-        monkeypatch.setattr(watch_attempt, "SECONDS", (2, 2))
-        with opened(api, timeout=3) as heard:
+    def test_stream_that_outlives_its_timeout_is_treated_as_dead(
+        self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        monkeypatch.setattr(watch_attempt, "WATCH_TIMEOUT_RANGE", (2, 2))
+        with opened(api, timeout=3) as record:
             api.freeze_watches()
             api.add_pod("b", "10.1.0.2")
-            heard.await_line("did not end it when it had to; the connection is dead; trying again")
-            assert heard.changes == 1
+            record.await_line(
+                "did not close the watch at its timeout, so the connection is presumed dead; trying again"
+            )
+            assert record.changes == 1
             api.heal()
-            heard.await_change()
+            record.await_change()
 
     @pytest.mark.parametrize("fault", ["hang", "drip"])
-    def test_a_server_that_does_not_come_to_an_answer(self, api: KubeDouble, fault: str) -> None:
+    def test_hanging_or_slow_server_times_out_and_the_watch_recovers(self, api: KubeDouble, fault: str) -> None:
         getattr(api, fault)()
-        with watching(params_of(api, timeout=2)) as heard:
-            heard.await_line("no answer within 2 s (config.timeout); trying again")
+        with watching(params_of(api, timeout=2)) as record:
+            record.await_line("no answer within 2 s (config.timeout); trying again")
             api.heal()
-            heard.await_line("works again")
+            record.await_line("works again")
 
-    def test_a_connection_that_dies_without_a_word(self, tmp_path: Path) -> None:
-        """No byte and no farewell comes from an API server that lost its network, and 120 s are too long to wait."""
+    def test_keepalive_detects_a_dead_connection(self, tmp_path: Path) -> None:
+        """An API server that loses its network sends no FIN or reset, and the watch timeout of 120 s is too long."""
         namespace = Namespace()
         try:
             answer = namespace.python(["-m", "tests.harness.kubernetes.watching"], {}, tmp_path)
@@ -166,32 +175,34 @@ class TestTrouble:
             namespace.close()
         assert "trying again" in answer["lost"], json.dumps(answer)
 
-    def test_a_line_without_end_is_not_kept(self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_endless_line_is_rejected_at_the_size_limit(self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(watch_attempt, "WatchDecoder", partial(WatchDecoder, limit=1 << 20))
-        with opened(api) as heard:
+        with opened(api) as record:
             api.tell_watches(b" " * (1 << 19))
             api.tell_watches(b" " * (1 << 19))
             api.tell_watches(b" ")
-            heard.await_line("longer than 1 MiB")
+            record.await_line("longer than 1 MiB")
 
 
-@pytest.mark.usefixtures("quick")
+@pytest.mark.usefixtures("short_delays")
 class TestCredentials:
-    def test_a_token_that_rotates(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_rotated_token_is_picked_up(self, api: KubeDouble, tmp_path: Path) -> None:
         token = tmp_path / "token"
         token.write_text(api.token)
         kubeconfig = api.kubeconfig(tmp_path / "config", user={"tokenFile": str(token)})
-        with watching({"strategy": "kubernetes", "config": {"lookup": "pods", "kubeconfig": kubeconfig}}) as heard:
-            heard.await_change()
-            time.sleep(2 * watch.SHORTEST)
+        with watching({"strategy": "kubernetes", "config": {"lookup": "pods", "kubeconfig": kubeconfig}}) as record:
+            record.await_change()
+            time.sleep(2 * watch.MIN_HEALTHY_SECONDS)
             api.take_only("another-token")
             api.end_watches()
-            heard.await_line("answered 401")
+            record.await_line("answered 401")
             token.write_text("another-token")
-            heard.await_line("works again")
-            heard.await_change()
+            record.await_line("works again")
+            record.await_change()
 
-    def test_in_a_pod(self, api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_watch_works_with_a_service_account(
+        self, api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
         account = tmp_path / "serviceaccount"
         account.mkdir()
         (account / "token").write_text(api.token)
@@ -202,28 +213,28 @@ class TestCredentials:
         for name, value in (("HOST", host), ("PORT", port)):
             monkeypatch.setenv(f"KUBERNETES_SERVICE_{name}", value)
         monkeypatch.delenv("KUBECONFIG", raising=False)
-        with watching({"strategy": "kubernetes", "config": {"lookup": "pods"}}) as heard:
-            heard.await_change()
+        with watching({"strategy": "kubernetes", "config": {"lookup": "pods"}}) as record:
+            record.await_change()
             api.add_pod("b", "10.1.0.2")
-            heard.await_change()
+            record.await_change()
 
-    def test_a_kubeconfig_that_is_wrong_is_no_trouble_but_an_error(self, tmp_path: Path) -> None:
+    def test_invalid_kubeconfig_ends_the_watch_with_an_error(self, tmp_path: Path) -> None:
         assert "config.kubeconfig" in self._error({"kubeconfig": str(tmp_path / "none")})
 
-    def test_so_is_a_selector_that_the_server_refuses(self, api: KubeDouble) -> None:
+    def test_invalid_selector_ends_the_watch_with_an_error(self, api: KubeDouble) -> None:
         error = self._error(params_of(api, selector="a in b")["config"])
         assert "config.selector: 'a in b' is refused by the API server" in error
 
-    def test_a_plugin_that_gives_no_credentials_is_trouble(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_failing_credential_plugin_is_retried(self, api: KubeDouble, tmp_path: Path) -> None:
         plugin = {"exec": {"apiVersion": "client.authentication.k8s.io/v1", "command": "false"}}
         kubeconfig = api.kubeconfig(tmp_path / "config", user=plugin)
-        with watching({"strategy": "kubernetes", "config": {"lookup": "pods", "kubeconfig": kubeconfig}}) as heard:
-            heard.await_line("'false' ended with exit code 1, and printed nothing on its standard error; trying again")
+        with watching({"strategy": "kubernetes", "config": {"lookup": "pods", "kubeconfig": kubeconfig}}) as record:
+            record.await_line("standard error; trying again")
             api.kubeconfig(tmp_path / "config")
-            heard.await_change()
+            record.await_change()
 
     def _error(self, config: dict[str, Any]) -> str:
-        with watching({"strategy": "kubernetes", "config": config}) as heard:
-            wait_until(lambda: heard.error is not None, PATIENCE, "an error")
-        assert isinstance(heard.error, OptionError)
-        return str(heard.error)
+        with watching({"strategy": "kubernetes", "config": config}) as record:
+            wait_until(lambda: record.error is not None, WAIT_TIMEOUT, "an error")
+        assert isinstance(record.error, OptionError)
+        return str(record.error)

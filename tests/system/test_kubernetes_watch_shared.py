@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch
 
 from tests.harness.held import Held
 from tests.harness.kubernetes.double import KubeDouble, kube_api
-from tests.harness.kubernetes.watching import PATIENCE, PODS, Heard, params_of, requests, watching
+from tests.harness.kubernetes.watching import PODS, WAIT_TIMEOUT, WatchRecord, params_of, requests, watching
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.double("a real cluster has no faults on demand, and does not count its watches")
@@ -27,19 +27,19 @@ def api() -> Iterator[KubeDouble]:
         yield api
 
 
-def selecting(api: KubeDouble, stack: ExitStack, *names: str) -> list[Heard]:
-    """A topology for each name, which is the value of a label of its pods, once it was told that it is watched."""
-    heard = [stack.enter_context(watching(params_of(api, selector=f"app={name}"))) for name in names]
-    for one in heard:
+def selecting(api: KubeDouble, stack: ExitStack, *names: str) -> list[WatchRecord]:
+    """Start one watch per name with the selector ``app=<name>``, and wait until each has started."""
+    record = [stack.enter_context(watching(params_of(api, selector=f"app={name}"))) for name in names]
+    for one in record:
         one.await_change()
-    return heard
+    return record
 
 
-def test_each_hears_of_its_own(api: KubeDouble) -> None:
+def test_each_topology_is_notified_only_of_its_own_pods(api: KubeDouble) -> None:
     held = Held()
     with shared_watches(), ExitStack() as stack:
         chat, shop = selecting(api, stack, "chat", "shop")
-        wait_until(lambda: api.watches == 1, PATIENCE, "one watch")
+        wait_until(lambda: api.watches == 1, WAIT_TIMEOUT, "one watch")
         before = chat.changes
         api.add_pod("other", "10.1.0.3", labels={"app": "other"})
         api.add_pod("shop-1", "10.1.0.4", labels={"app": "shop"})
@@ -52,30 +52,30 @@ def test_each_hears_of_its_own(api: KubeDouble) -> None:
     held.await_threads()
 
 
-def test_who_comes_later_is_watched_too_and_who_goes_takes_nobody_along(api: KubeDouble) -> None:
+def test_topologies_can_join_and_leave_a_shared_watch(api: KubeDouble) -> None:
     with shared_watches(), ExitStack() as stack, ExitStack() as first:
         selecting(api, first, "chat")
         shop, again = selecting(api, stack, "shop", "shop")
         first.close()
-        wait_until(lambda: api.watches == 1, PATIENCE, "one watch")
+        wait_until(lambda: api.watches == 1, WAIT_TIMEOUT, "one watch")
         api.add_pod("shop-1", "10.1.0.4", labels={"app": "shop"})
         shop.await_change()
         again.await_change()
 
 
-def test_several_labels_are_shared_and_each_hears_of_what_has_all_of_its_own(api: KubeDouble) -> None:
+def test_watch_on_several_labels_notifies_only_full_matches(api: KubeDouble) -> None:
     name, instance = "app.kubernetes.io/name", "app.kubernetes.io/instance"
     with shared_watches(), ExitStack() as stack:
 
-        def selecting(selector: str) -> Heard:
+        def selecting(selector: str) -> WatchRecord:
             return stack.enter_context(watching(params_of(api, selector=selector)))
 
         chat = selecting(f"{name}=chat,{instance}=a")
         shop = selecting(f"{name}=shop,{instance}=b")
         last = selecting(f"{instance}==c, {name}==chat")
-        for heard in (chat, shop, last):
-            heard.await_change()
-        wait_until(lambda: api.watches == 1, PATIENCE, "one watch")
+        for record in (chat, shop, last):
+            record.await_change()
+        wait_until(lambda: api.watches == 1, WAIT_TIMEOUT, "one watch")
         before = chat.changes, shop.changes
         for pod in ("chat-b", "shop-a", "shop-c", "chat-c"):
             api.add_pod(pod, "10.1.0.3", labels=dict(zip((name, instance), pod.split("-"), strict=True)))
@@ -83,12 +83,12 @@ def test_several_labels_are_shared_and_each_hears_of_what_has_all_of_its_own(api
         assert (chat.changes, shop.changes) == before
         late = selecting(f"{name}=chat,{instance}=b")
         late.await_change()
-        wait_until(lambda: api.watches == 1, PATIENCE, "one watch")
+        wait_until(lambda: api.watches == 1, WAIT_TIMEOUT, "one watch")
         api.remove_pod("chat-b")
         late.await_change()
 
 
-def test_only_what_can_be_shared_is(api: KubeDouble) -> None:
+def test_incompatible_selectors_get_separate_watches(api: KubeDouble) -> None:
     with shared_watches(), ExitStack() as stack:
         for config in (
             {"selector": "app=chat"},
@@ -103,46 +103,46 @@ def test_only_what_can_be_shared_is(api: KubeDouble) -> None:
             {},
         ):
             stack.enter_context(watching(params_of(api, **config))).await_change()
-        wait_until(lambda: api.watches == 10, PATIENCE, "each watch")
+        wait_until(lambda: api.watches == 10, WAIT_TIMEOUT, "each watch")
 
 
-def test_many_are_a_few_requests(api: KubeDouble) -> None:
+def test_sixty_topologies_need_two_watches(api: KubeDouble) -> None:
     with shared_watches(), ExitStack() as stack:
         selecting(api, stack, *(f"app-{number}" for number in range(60)))
-        wait_until(lambda: api.watches == 2, PATIENCE, "two watches")
+        wait_until(lambda: api.watches == 2, WAIT_TIMEOUT, "two watches")
         assert all(len(stream.query["labelSelector"]) < 4096 for stream in requests(api)[1])
 
 
-def test_no_request_is_longer_than_proxies_take(api: KubeDouble) -> None:
+def test_long_selector_is_split_to_fit_proxy_limits(api: KubeDouble) -> None:
     with shared_watches(), ExitStack() as stack:
         values = (f"{number:a>63}" for number in range(40))
-        heard = [
+        record = [
             stack.enter_context(watching(params_of(api, selector=f"a={value},b={value},c={value}"))) for value in values
         ]
-        for one in heard:
+        for one in record:
             one.await_change()
-        wait_until(lambda: api.watches == 2, PATIENCE, "two watches")
+        wait_until(lambda: api.watches == 2, WAIT_TIMEOUT, "two watches")
         assert all(len(quote(stream.query["labelSelector"])) < 7000 for stream in requests(api)[1])
 
 
-def test_each_is_told_of_trouble_and_of_its_end(api: KubeDouble) -> None:
+def test_each_topology_is_notified_of_an_error_and_its_recovery(api: KubeDouble) -> None:
     api.restrict([{**PODS, "verbs": ["list"]}])
     with shared_watches(), ExitStack() as stack:
         topologies = [stack.enter_context(watching(params_of(api, selector=f"app={name}"))) for name in "ab"]
-        for heard in topologies:
-            heard.await_line("must allow the verb 'watch' on 'pods' of")
+        for record in topologies:
+            record.await_line("must allow the verb 'watch' on 'pods' of")
         api.restrict(None)
-        for heard in topologies:
-            heard.await_line("works again")
-            heard.await_change()
+        for record in topologies:
+            record.await_line("works again")
+            record.await_change()
 
 
-def test_each_hears_of_a_watch_that_broke(api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unexpected_watch_error_reaches_every_topology(api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
     async def run(_watch: Watch) -> None:
         raise RuntimeError("can't start new thread")
 
     monkeypatch.setattr(Watch, "run", run)
     with shared_watches(), ExitStack() as stack:
         topologies = [stack.enter_context(watching(params_of(api, selector=f"app={name}"))) for name in "ab"]
-        wait_until(lambda: all(heard.error for heard in topologies), PATIENCE, "the end of both")
-        assert all("new thread" in str(heard.error) for heard in topologies)
+        wait_until(lambda: all(record.error for record in topologies), WAIT_TIMEOUT, "the end of both")
+        assert all("new thread" in str(record.error) for record in topologies)

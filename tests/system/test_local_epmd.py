@@ -26,7 +26,7 @@ def read(**config: object) -> Discovery:
     return discover(source_of({"topology": "chat", "strategy": "local_epmd", "config": config}))
 
 
-def test_the_nodes_that_run_here_are_the_nodes() -> None:
+def test_nodes_registered_with_the_local_epmd_are_discovered() -> None:
     with beam.epmd() as port, ExitStack() as stack:
         assert read(epmd_port=port) == Discovery.complete([])
         nodes = [
@@ -47,7 +47,7 @@ def test_the_nodes_that_run_here_are_the_nodes() -> None:
         assert read(epmd_port=port, node_host="10.0.0.1").names == {"app2@10.0.0.1"}
 
 
-def test_without_an_epmd_it_fails() -> None:
+def test_discovery_fails_without_epmd() -> None:
     port = free_port("127.0.0.1")
     found = read(epmd_port=port)
     assert (found.status, found.nodes) == (FAILED, ())
@@ -55,18 +55,18 @@ def test_without_an_epmd_it_fails() -> None:
     assert "config.epmd_port" in found.reasons[0]
 
 
-def test_something_else_on_the_port_fails() -> None:
+def test_other_service_on_the_epmd_port_fails_the_discovery() -> None:
     with nameserver(address="127.0.0.1") as other:
         found = read(epmd_port=other.port, timeout=1)
     assert (found.status, found.nodes) == (FAILED, ())
 
 
-def test_a_listener_that_says_nothing_fails_in_time() -> None:
+def test_unresponsive_listener_fails_the_discovery() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         found = read(epmd_port=listener.getsockname()[1], timeout=0.3)
     assert (found.status, found.nodes) == (FAILED, ())
 
 
-def test_a_malformed_host_is_said() -> None:
+def test_invalid_node_host_is_rejected() -> None:
     with pytest.raises(OptionError, match="config.node_host: 'name@a b' is not a node name"):
         read(node_host="a b")

@@ -33,7 +33,7 @@ def read(metadata: Metadata, **config: Any) -> Discovery:
     return discover(source_of({"topology": "chat", "strategy": "rancher", "config": config}))
 
 
-def test_the_containers_of_the_asking_service_are_the_nodes() -> None:
+def test_containers_of_the_calling_service_are_the_nodes() -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         found = read(metadata)
         assert (found.status, found.names) == (COMPLETE, {f"app@{address}" for address in ADDRESSES})
@@ -48,20 +48,20 @@ def test_the_containers_of_the_asking_service_are_the_nodes() -> None:
         assert found.reasons == ("container 'chat-app-3' (starting) has no address",)
 
 
-def test_a_long_answer_comes_in_chunks() -> None:
+def test_chunked_response_is_read_completely() -> None:
     with rancher_metadata([f"127.0.{n // 200}.{n % 200 + 1}" for n in range(1000)]) as metadata:
         found = read(metadata)
     assert (found.status, len(found.nodes)) == (COMPLETE, 1000)
 
 
-def test_a_path_before_the_services_own() -> None:
+def test_path_in_the_host_is_used_as_a_prefix() -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         assert read(metadata, host=f"{metadata.config['host']}/").status == COMPLETE
         assert read(metadata, host=f"{metadata.config['host']}/other").status == FAILED
         assert metadata.requests[-1][0] == "/other/latest/self/service"
 
 
-def test_no_proxy_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_proxy_variable_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{free_port('127.0.0.1')}")
     with rancher_metadata(ADDRESSES) as metadata:
         assert read(metadata).status == COMPLETE
@@ -70,32 +70,35 @@ def test_no_proxy_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize(
     ("fault", "reason"),
     [
-        (status(404, b"Not found\n"), "answered 404; it knows the service only of those who ask from a container"),
+        (status(404, b"Not found\n"), "answered 404; the request must come from a container"),
         (status(403), "answered 403"),
         (status(500, b'{"code":500}'), "answered 500"),
         (status(204), "answered 204"),
-        (status(302, Location="/latest/self/service"), "answered 302; a redirect is not followed"),
-        (status(200, b"<html>Sign in</html>", "text/html"), "the answer is not JSON (20 bytes)"),
-        (status(200), "the answer is not JSON (0 bytes)"),
-        (status(200, SERVICE[:-1]), "the answer is not JSON"),
-        (status(200, b"\xff\xfe"), "the answer is not JSON"),
-        (status(200, b"[" * 100_000), "the answer is not JSON"),
-        (status(200, b"null"), "the answer is not a service with containers"),
-        (status(200, b"{}"), "the answer is not a service with containers"),
-        (status(200, b'{"containers": []}'), "the answer is not a service with containers"),
-        (status(200, b'{"containers": null}'), "the answer is not a service with containers"),
-        (status(200, b'{"containers": [1]}'), "the answer's containers are not what the metadata service has"),
-        (raw(OK + b"Content-Length: %d\r\n\r\n" % (len(SERVICE) + 1) + SERVICE), "the answer is cut off"),
-        (raw(OK + b"Content-Length: 9\r\n\r\n"), "the answer is cut off"),
-        (raw(OK + b"Transfer-Encoding: chunked\r\n\r\n%x\r\n%s" % (len(SERVICE), SERVICE)), "the answer is cut off"),
-        (raw(OK + b"Content-Encoding: gzip\r\n\r\n\x1f\x8b"), "the answer is not JSON"),
-        (raw(OK), "the answer is not JSON (0 bytes)"),
-        (raw(b""), "what answers does not speak HTTP (RemoteDisconnected)"),
-        (raw(b"SSH-2.0-OpenSSH_9.2\r\n"), "what answers does not speak HTTP (BadStatusLine)"),
-        (raw(OK + b"A: b\r\n" * 1000 + b"\r\n{}"), "what answers does not speak HTTP"),
+        (status(302, Location="/latest/self/service"), "answered 302; redirects are not followed"),
+        (status(200, b"<html>Sign in</html>", "text/html"), "the response is not JSON (20 bytes)"),
+        (status(200), "the response is not JSON (0 bytes)"),
+        (status(200, SERVICE[:-1]), "the response is not JSON"),
+        (status(200, b"\xff\xfe"), "the response is not JSON"),
+        (status(200, b"[" * 100_000), "the response is not JSON"),
+        (status(200, b"null"), "the response is not a service with containers"),
+        (status(200, b"{}"), "the response is not a service with containers"),
+        (status(200, b'{"containers": []}'), "the response is not a service with containers"),
+        (status(200, b'{"containers": null}'), "the response is not a service with containers"),
+        (status(200, b'{"containers": [1]}'), "the response has malformed containers"),
+        (raw(OK + b"Content-Length: %d\r\n\r\n" % (len(SERVICE) + 1) + SERVICE), "the response is truncated"),
+        (raw(OK + b"Content-Length: 9\r\n\r\n"), "the response is truncated"),
+        (
+            raw(OK + b"Transfer-Encoding: chunked\r\n\r\n%x\r\n%s" % (len(SERVICE), SERVICE)),
+            "the response is truncated",
+        ),
+        (raw(OK + b"Content-Encoding: gzip\r\n\r\n\x1f\x8b"), "the response is not JSON"),
+        (raw(OK), "the response is not JSON (0 bytes)"),
+        (raw(b""), "the response is not valid HTTP (RemoteDisconnected)"),
+        (raw(b"SSH-2.0-OpenSSH_9.2\r\n"), "the response is not valid HTTP (BadStatusLine)"),
+        (raw(OK + b"A: b\r\n" * 1000 + b"\r\n{}"), "the response is not valid HTTP"),
     ],
 )
-def test_an_answer_that_is_none_fails(fault: Fault, reason: str) -> None:
+def test_invalid_response_fails_the_discovery(fault: Fault, reason: str) -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         metadata.fault = fault
         found = read(metadata)
@@ -114,35 +117,35 @@ def test_an_answer_that_is_none_fails(fault: Fault, reason: str) -> None:
         dripping(b"HTTP/1.1 100 Continue\r\n\r\n" * 50, 0.05),
     ],
 )
-def test_an_answer_that_takes_too_long_fails_in_time_and_leaves_no_thread(fault: Fault) -> None:
+def test_slow_response_times_out_and_leaves_no_thread(fault: Fault) -> None:
     before = Held()
     with rancher_metadata(ADDRESSES) as metadata:
         metadata.fault = fault
         with within(0.3):
             found = read(metadata, timeout=0.3)
         assert (found.status, found.nodes) == (FAILED, ())
-        assert "no complete answer within 0.3 s (config.timeout)" in found.reasons[0]
+        assert "no complete response within 0.3 s (config.timeout)" in found.reasons[0]
     before.await_threads()
 
 
-def test_an_answer_without_end_fails() -> None:
+def test_endless_response_fails_at_the_size_limit() -> None:
     with rancher_metadata(ADDRESSES) as metadata:
         metadata.fault = endless
         found = read(metadata, timeout=20)
     assert found.status == FAILED
-    assert "the answer is larger than 32 MiB" in found.reasons[0]
+    assert "the response is larger than 32 MiB" in found.reasons[0]
 
 
-def test_who_asks_from_elsewhere_fails() -> None:
+def test_request_from_outside_a_managed_container_fails() -> None:
     with rancher_metadata(ADDRESSES) as metadata:
-        metadata.knows_asker = False
+        metadata.knows_caller = False
         found = read(metadata)
     assert found.status == FAILED
-    assert "answered 404; it knows the service only of those" in found.reasons[0]
+    assert "answered 404; the request must come from a container" in found.reasons[0]
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1:{port}", "no-such-host.invalid", f"{'a' * 64}.test"])
-def test_without_a_service_it_fails(host: str) -> None:
+def test_unreachable_metadata_service_fails_the_discovery(host: str) -> None:
     host = host.format(port=free_port("127.0.0.1"))
     found = discover(source_of({"strategy": "rancher", "config": {"host": f"http://{host}"}}))
     assert (found.status, found.nodes) == (FAILED, ())
@@ -150,7 +153,7 @@ def test_without_a_service_it_fails(host: str) -> None:
 
 
 @pytest.mark.long
-def test_the_mesh_follows_the_service_and_survives_its_metadata(ansible: Ansible, tmp_path: Path) -> None:
+def test_mesh_follows_the_containers_and_survives_metadata_failures(ansible: Ansible, tmp_path: Path) -> None:
     with beams(4) as nodes, rancher_metadata([node.address for node in nodes[:3]]) as metadata:
         file = tmp_path / "app.cluster.yml"
         topology = {

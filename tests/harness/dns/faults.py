@@ -1,13 +1,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A nameserver that fails in the ways that no real one can be made to, over real sockets and in real DNS messages.
+"""A fake nameserver that injects faults which a real server cannot be made to produce, over real sockets.
 
     with faulty_nameserver(rcode("SERVFAIL")) as ns:
         ns.config                                 # {"nameservers": ["127.0.53.1:40053"]}
-        ns.queries                                # what it was asked: ("udp", "app.example.test.", "A"), …
+        ns.queries                                # the queries received: ("udp", "app.example.test.", "A"), …
 
-A fault is a function ``(query, transport) -> bytes, a message, or None`` (say nothing).
+A fault is a function ``(query, transport) -> bytes, a message, or None`` (send no response).
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from tests.harness.dns.nameserver import free_port
 
 Fault = Callable[[dns.message.Message, str], Union[bytes, dns.message.Message, None]]
 Answering = Callable[[dns.message.Message, str], dns.message.Message]
-"""One that always answers with a whole message."""
+"""A fault that always returns a complete DNS message."""
 
 
 class FaultyNameserver:
@@ -119,7 +119,7 @@ def faulty_nameserver(fault: Fault, *, address: str | None = None, tcp: bool = T
 
 
 def rcode(text: str) -> Fault:
-    """Answer everything with this rcode."""
+    """Answer every query with this rcode."""
 
     def fault(query: dns.message.Message, transport: str) -> dns.message.Message:
         response = dns.message.make_response(query)
@@ -130,7 +130,7 @@ def rcode(text: str) -> Fault:
 
 
 def records(by_type: Mapping[str, Sequence[str]], *, flags: int = dns.flags.AA) -> Answering:
-    """Answer honestly with these records, whatever the name: type -> texts."""
+    """Answer every name with these records, given as a mapping from type to record data."""
 
     def fault(query: dns.message.Message, transport: str) -> dns.message.Message:
         response = dns.message.make_response(query)
@@ -146,7 +146,7 @@ def records(by_type: Mapping[str, Sequence[str]], *, flags: int = dns.flags.AA) 
 
 
 def stale(fault: Answering) -> Answering:
-    """A cache that cannot ask the source and gives what it had, as BIND does with ``stale-answer-enable``."""
+    """Mark the answers as stale, as BIND does with ``stale-answer-enable`` when it cannot reach the zone's servers."""
 
     def answer(query: dns.message.Message, transport: str) -> dns.message.Message:
         response = fault(query, transport)
@@ -157,7 +157,7 @@ def stale(fault: Answering) -> Answering:
 
 
 def samples(addresses: Sequence[str], size: int, seed: int) -> Fault:
-    """Answer each query for A with a random ``size`` of the addresses, over UDP and TCP alike and never truncated."""
+    """Answer each A query with a random sample of ``size`` addresses, over both UDP and TCP, without truncation."""
     chance = random.Random(seed)
     lock = threading.Lock()
 
@@ -174,7 +174,7 @@ def samples(addresses: Sequence[str], size: int, seed: int) -> Fault:
 
 
 def cached(fault: Fault, ttl: int, clock: Callable[[], float]) -> Fault:
-    """A caching resolver in front of a fault that answers with messages.
+    """Put a caching resolver in front of a fault that returns DNS messages.
 
     Each name and type keeps its answer for ``ttl`` seconds on the clock. The records' TTL counts down in whole seconds,
     and so does the SOA's of an answer without records.
@@ -208,7 +208,7 @@ def _with_ttl(rrset: dns.rrset.RRset, ttl: int) -> dns.rrset.RRset:
 
 
 def silence(query: dns.message.Message, transport: str) -> None:
-    """Take the query, and the TCP connection, and never answer."""
+    """Accept the query, and any TCP connection, but never respond."""
 
 
 def garbage(query: dns.message.Message, transport: str) -> bytes:
@@ -227,26 +227,26 @@ def wrong_question(query: dns.message.Message, transport: str) -> dns.message.Me
 
 
 def cut_in_half(query: dns.message.Message, transport: str) -> bytes:
-    """A good response whose second half got lost."""
+    """Return a valid response with its last bytes cut off."""
     response = records({"A": ["127.0.8.1", "127.0.8.2"], "AAAA": ["::1", "::2"]})(query, transport)
     wire = response.to_wire()
     return wire[: len(wire) - 10]
 
 
 def truncated(query: dns.message.Message, transport: str) -> dns.message.Message:
-    """One record and the flag that there are more."""
+    """Return one record with the truncation flag set."""
     return records({"A": ["127.0.8.1"], "AAAA": ["::1"], "SRV": ["0 0 1 a.test."]}, flags=dns.flags.TC)(
         query, transport
     )
 
 
 def for_edns(refusal: Fault, fault: Fault) -> Fault:
-    """Refuse what is asked with EDNS, and do the other for what is asked without it."""
+    """Apply ``refusal`` to queries with EDNS, and ``fault`` to queries without it."""
     return lambda query, transport: (refusal if query.edns >= 0 else fault)(query, transport)
 
 
 def without_question(text: str) -> Fault:
-    """Answer everything with a header that has this rcode and nothing behind it, as old servers do."""
+    """Answer every query with only a header that has this rcode, as old servers do."""
 
     def fault(query: dns.message.Message, transport: str) -> dns.message.Message:
         response = dns.message.Message(id=query.id)
@@ -258,10 +258,10 @@ def without_question(text: str) -> Fault:
 
 
 def by_type(**faults: Fault) -> Fault:
-    """Another fault for each type that is asked for."""
+    """Apply a different fault for each record type."""
     return lambda query, transport: faults[dns.rdatatype.to_text(query.question[0].rdtype)](query, transport)
 
 
 def by_transport(*, udp: Fault, tcp: Fault) -> Fault:
-    """Another fault for UDP than for TCP."""
+    """Apply one fault to UDP queries and another to TCP queries."""
     return lambda query, transport: {"udp": udp, "tcp": tcp}[transport](query, transport)

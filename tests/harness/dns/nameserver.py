@@ -1,18 +1,18 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real authoritative nameserver whose records change under the test: Knot DNS, or BIND if TEST_NAMESERVER is named.
+"""Runs a real authoritative nameserver with changeable records: Knot DNS, or BIND with TEST_NAMESERVER=named.
 
     with nameserver({"app.example.test": ["127.0.8.1", "127.0.8.2", "::1"]}) as ns:
         ns.config                                                   # {"nameservers": ["127.0.53.1:40053"]}
-        ns.replace("app.example.test", A=["127.0.8.1"])             # all the records that the name has from now on
+        ns.replace("app.example.test", A=["127.0.8.1"])             # replaces all records of the name
         ns.replace("_app._tcp.example.test", SRV=["0 5 4369 a.example.test."])
         ns.replace("alias.example.test", CNAME=["app.example.test."])
         ns.remove("app.example.test")                               # NXDOMAIN from now on
         ns.stop(); ns.start()                                       # the same address, port and records
 
-Names end with one of its zones ("test" alone, unless told); for any other name it answers REFUSED. A change is in
-effect when the call returns (RFC 2136 over TCP).
+The server answers REFUSED for names outside its zones (by default only "test"). A change takes effect before the call
+returns (RFC 2136 over TCP).
 """
 
 from __future__ import annotations
@@ -38,8 +38,8 @@ import dns.rdatatype
 import dns.update
 
 TTL = 30
-_BIND_IS_MEANT = os.environ.get("TEST_NAMESERVER") == "named"
-_START_WITHIN = 30.0
+_USE_BIND = os.environ.get("TEST_NAMESERVER") == "named"
+_START_TIMEOUT = 30.0
 _KNOT = """
 server:
     rundir: "{directory}"
@@ -98,17 +98,17 @@ class Nameserver:
         rdtype = "AAAA" if ":" in address else "A"
         for zone in zones:
             (directory / f"{zone}.zone").write_text(_ZONE.format(ttl=TTL, type=rdtype, address=address))
-        self._command = (self._bind if _BIND_IS_MEANT else self._knot)(zones)
+        self._command = (self._bind if _USE_BIND else self._knot)(zones)
 
     def _knot(self, zones: Sequence[str]) -> list[str]:
-        """:returns: what starts it, once its configuration is written."""
+        """Write Knot's configuration and return its start command."""
         file = self._directory / "knot.conf"
         config = _KNOT.format(directory=self._directory, address=self.address, port=self.port)
         file.write_text(config + "".join(f"  - domain: {zone}\n" for zone in zones))
         return ["knotd", "-c", str(file)]
 
     def _bind(self, zones: Sequence[str]) -> list[str]:
-        """:returns: what starts it, once its configuration is written."""
+        """Write BIND's configuration and return its start command."""
         file = self._directory / "named.conf"
         listens = [f"port {self.port} {{ {self.address}; }}", "{ none; }"]
         listens4, listens6 = reversed(listens) if ":" in self.address else listens
@@ -123,15 +123,15 @@ class Nameserver:
 
     @property
     def config(self) -> dict[str, Any]:
-        """The resolver options that make a strategy ask this nameserver alone."""
+        """The strategy options that select only this nameserver."""
         return {"nameservers": [self.spec]}
 
     def start(self) -> None:
-        """Return when it answers; :raises RuntimeError: it did not come up."""
+        """Start the server and wait until it answers; raise RuntimeError if it does not."""
         log = (self._directory / "log").open("ab")
         with log:
             self._process = subprocess.Popen(self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        deadline = time.monotonic() + _START_WITHIN
+        deadline = time.monotonic() + _START_TIMEOUT
         while not self._answers():
             if self._process.poll() is not None or time.monotonic() > deadline:
                 self.stop()
@@ -145,7 +145,7 @@ class Nameserver:
             self._process = None
 
     def replace(self, name: str, **records: Sequence[str]) -> None:
-        """From now on the name has these records and no others: type -> texts as in a zone file."""
+        """Replace all records of a name. Each keyword is a record type, with its data as in a zone file."""
         owner, update = self._update(name)
         update.delete(owner)
         for rdtype, texts in records.items():
@@ -154,7 +154,7 @@ class Nameserver:
         self._send(update)
 
     def set_addresses(self, name: str, addresses: Sequence[str]) -> None:
-        """:meth:`replace` with A and AAAA records, whichever each address is."""
+        """Replace all records of a name with A and AAAA records for these addresses."""
         by_type: dict[str, list[str]] = {}
         for address in addresses:
             rdtype = "A" if ipaddress.ip_address(address).version == 4 else "AAAA"
@@ -165,7 +165,7 @@ class Nameserver:
         self.replace(name)
 
     def types(self, name: str) -> set[str]:
-        """Of the records that the name itself has, as an answer for A shows them."""
+        """Return the record types that the name itself has in the answer to an A query."""
         owner = dns.name.from_text(name)
         answer = dns.query.tcp(dns.message.make_query(owner, "A"), self.address, timeout=30, port=self.port).answer
         return {dns.rdatatype.to_text(rrset.rdtype) for rrset in answer if rrset.name == owner}
@@ -201,9 +201,10 @@ def nameserver(
     port: int | None = None,
     zones: Sequence[str] = ("test",),
 ) -> Iterator[Nameserver]:
-    """
-    :param records: name -> addresses.
-    :param address: its own; without one, some 127.x.y.z that nobody is likely to use at the same time.
+    """Run a nameserver for the duration of the context.
+
+    :param records: the initial addresses by name.
+    :param address: the address to listen on; by default a random loopback address, to avoid clashes.
     """
     address = address or _address()
     with tempfile.TemporaryDirectory(prefix="nameserver-") as directory:
@@ -218,12 +219,12 @@ def nameserver(
 
 
 def _address() -> str:
-    """BIND listens on what interfaces are said to have, and of the loopback network that is one."""
-    return "127.0.0.1" if _BIND_IS_MEANT else f"127.{random.randint(16, 250)}.{random.randint(0, 255)}.53"
+    """Choose a listening address. BIND listens only on configured interface addresses, so it gets 127.0.0.1."""
+    return "127.0.0.1" if _USE_BIND else f"127.{random.randint(16, 250)}.{random.randint(0, 255)}.53"
 
 
 def free_port(address: str) -> int:
-    """A port that is free for UDP and TCP."""
+    """Return a port that is free for both UDP and TCP."""
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     while True:
         with socket.socket(family, socket.SOCK_STREAM) as tcp, socket.socket(family, socket.SOCK_DGRAM) as udp:

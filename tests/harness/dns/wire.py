@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.commo
 
 
 def parse_response(query: dns.message.Message, wire: bytes) -> dns.message.Message:
-    """:raises NameserverError: the bytes are not a response to the query."""
+    """Parse bytes as the response to ``query``; raise NameserverError if they are not a valid response."""
     server, client = socket.socketpair(type=socket.SOCK_DGRAM)
     with server, client:
         server.send(wire[:65535])

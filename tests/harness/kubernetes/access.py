@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The three ways in which an API server is asked, with what comes out of each, and an environment that says nothing."""
+"""Accesses an API server by list, watch or port-forward, and returns any error message."""
 
 from __future__ import annotations
 
@@ -24,15 +24,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.kubernetes.double import KubeDouble
-from tests.harness.kubernetes.watching import PATIENCE, watching
+from tests.harness.kubernetes.watching import WAIT_TIMEOUT, watching
 from tests.harness.waiting import wait_until
 
 SECRET = "never-to-be-seen"
 _PORT = 9100
 
 
-def forget_environment(monkeypatch: pytest.MonkeyPatch, home: Path) -> None:
-    """Nothing of it says where an API server is, or which way leads there."""
+def clear_environment(monkeypatch: pytest.MonkeyPatch, home: Path) -> None:
+    """Remove all kubeconfig, service account and proxy settings from the environment."""
     for variable in [name for name in os.environ if name.startswith(("K8S_AUTH_", "KUBE"))]:
         monkeypatch.delenv(variable)
     monkeypatch.setenv("HOME", str(home))
@@ -42,7 +42,7 @@ def forget_environment(monkeypatch: pytest.MonkeyPatch, home: Path) -> None:
         monkeypatch.delenv(variable.lower(), raising=False)
 
 
-def ask(**config: Any) -> Discovery:
+def discover_pods(**config: Any) -> Discovery:
     return discover(source_of(_params(config)))
 
 
@@ -51,43 +51,41 @@ def namespaces(discovery: Discovery) -> set[str]:
     return {node.attributes["namespace"] for node in discovery.nodes}
 
 
-def refused(**config: Any) -> str:
-    """Why the topology itself is wrong."""
+def option_error(**config: Any) -> str:
+    """Run a discovery that must raise OptionError, and return the message."""
     with pytest.raises(OptionError) as raised:
-        ask(**config)
+        discover_pods(**config)
     assert SECRET not in str(raised.value)
     assert raised.value.__cause__ is None
     return str(raised.value)
 
 
-def failed(**config: Any) -> str:
-    """Why the source could not be read."""
+def failure_reason(**config: Any) -> str:
+    """Run a discovery that must fail, and return the reason."""
     reason = by_list(**config)
     assert reason
     return reason
 
 
 def by_list(**config: Any) -> str:
-    """
-    :returns: what was wrong, or nothing, as the other two.
-    """
-    found = ask(**config)
+    """Run a discovery, and return its error message or an empty string."""
+    found = discover_pods(**config)
     assert found.status in ("complete", "failed")
-    return _shown(found.reasons[0] if found.reasons else "")
+    return _assert_no_secret(found.reasons[0] if found.reasons else "")
 
 
 def by_watch(**config: Any) -> str:
-    with watching(_params(config)) as heard:
-        wait_until(lambda: bool(heard.changes or heard.lines or heard.error), PATIENCE, "a watch, or trouble")
-        return _shown(str(heard.error) if heard.error else "".join(heard.lines[:1]))
+    with watching(_params(config)) as record:
+        wait_until(lambda: bool(record.changes or record.lines or record.error), WAIT_TIMEOUT, "a watch or an error")
+        return _assert_no_secret(str(record.error) if record.error else "".join(record.lines[:1]))
 
 
 def by_port_forward(**config: Any) -> str:
-    """To pod ``chat-0`` of namespace ``prod``."""
+    """Open a port-forward to pod ``prod/chat-0``, and return its error message or an empty string."""
     source = source_of(_params(config))
 
     async def forward() -> None:
-        deadline = asyncio.get_running_loop().time() + PATIENCE
+        deadline = asyncio.get_running_loop().time() + WAIT_TIMEOUT
         server = await ApiServer.open(source.config, deadline)
         opened = await PortForward.open(server, Pod("prod", "chat-0"), _PORT, deadline)
         opened.socket.close()
@@ -96,27 +94,27 @@ def by_port_forward(**config: Any) -> str:
     try:
         asyncio.run(forward())
     except PortForwardError as error:
-        return _shown(str(error))
+        return _assert_no_secret(str(error))
     return ""
 
 
-Way = Callable[..., str]
-WAYS: tuple[Way, ...] = (by_list, by_watch, by_port_forward)
+AccessMethod = Callable[..., str]
+ACCESS_METHODS: tuple[AccessMethod, ...] = (by_list, by_watch, by_port_forward)
 
 
-def unforwarded(_port: int) -> socket.socket:
+def refuse_connection(_port: int) -> socket.socket:
     raise ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused")
 
 
-def filled(api: KubeDouble) -> KubeDouble:
+def with_pods(api: KubeDouble) -> KubeDouble:
     for namespace in ("prod", "default", "team"):
         api.add_pod("chat-0", "10.1.0.1", namespace=namespace)
-    api.forward("chat-0", unforwarded, namespace="prod")
+    api.forward("chat-0", refuse_connection, namespace="prod")
     return api
 
 
-def change(path: str, kind: str, **entry: Any) -> str:
-    """Set keys of the one cluster, or the one user, of a kubeconfig."""
+def edit_kubeconfig(path: str, kind: str, **entry: Any) -> str:
+    """Set keys of the only cluster or the only user in a kubeconfig file, and return its path."""
     content = yaml.safe_load(Path(path).read_text())
     content[f"{kind}s"][0][kind].update({key.replace("_", "-"): value for key, value in entry.items()})
     Path(path).write_text(yaml.safe_dump(content))
@@ -127,6 +125,6 @@ def _params(config: dict[str, Any]) -> dict[str, Any]:
     return {"topology": "t", "strategy": "kubernetes", "config": {"node_basename": "chat", "lookup": "pods", **config}}
 
 
-def _shown(text: str) -> str:
+def _assert_no_secret(text: str) -> str:
     assert SECRET not in text
     return text

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is written to a Kubernetes API in tests, be it the double or a real cluster."""
+"""Creates, changes and deletes Kubernetes objects for tests, on the double or on a real cluster."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from tests.harness.kubernetes.server import OWN_REQUEST
 
 
 class KubeApi:
-    """What the double and a real cluster have in common. ``auth``: the options of ``config`` that lead there."""
+    """The operations common to the double and a real cluster. ``auth`` holds the ``config`` options to connect."""
 
     token: str | None = None
-    """Of ``auth``, which no output may have."""
+    """The token in ``auth``, which must not appear in any output."""
     own_requests: Mapping[str, str] = {OWN_REQUEST: "1"}
-    """The headers of what is written here and is not under test."""
+    """The headers that mark a request as coming from the harness, not from the code under test."""
 
     def __init__(self, namespace: str, auth: Mapping[str, Any], client: ApiClient) -> None:
         self.namespace = namespace
@@ -31,7 +31,7 @@ class KubeApi:
         self._client = client
 
     def add_pod(self, name: str, ip: str | None = None, *, namespace: str | None = None, **more: Any) -> None:
-        """``more``: see :func:`tests.harness.kubernetes.objects.pod`."""
+        """Create a pod. For ``more`` see :func:`tests.harness.kubernetes.objects.pod`."""
         terminating = more.pop("terminating", False)
         body = objects.pod(name, ip, namespace=namespace or self.namespace, **more)
         self.write("POST", "pods", namespace, body=body)
@@ -44,7 +44,7 @@ class KubeApi:
         self.write("PATCH", "pods", namespace, f"{name}/status", {"status": {"conditions": [condition]}})
 
     def terminate_pod(self, name: str, *, namespace: str | None = None) -> None:
-        """It has been deleted and is not gone yet."""
+        """Delete the pod, but keep it in the terminating state with a finalizer."""
         self.write("PATCH", "pods", namespace, name, {"metadata": {"finalizers": [HOLD]}})
         self.write("DELETE", "pods", namespace, name)
 
@@ -52,13 +52,13 @@ class KubeApi:
         self.write("DELETE", "pods", namespace, name)
 
     def endpoint(self, ip: str, pod: str | None = None, *, namespace: str | None = None, **more: Any) -> dict[str, Any]:
-        """For add_slice and set_slice; ``more``: see :func:`tests.harness.kubernetes.objects.endpoint`."""
+        """Build an endpoint for a slice. For ``more`` see :func:`tests.harness.kubernetes.objects.endpoint`."""
         return objects.endpoint(ip, pod, namespace=namespace or self.namespace, **more)
 
     def add_slice(
         self, name: str, endpoints: Iterable[Mapping[str, Any]] = (), *, namespace: str | None = None, **more: Any
     ) -> None:
-        """``more``: see :func:`tests.harness.kubernetes.objects.endpoint_slice`."""
+        """Create an EndpointSlice. For ``more`` see :func:`tests.harness.kubernetes.objects.endpoint_slice`."""
         body = objects.endpoint_slice(name, endpoints, namespace=namespace or self.namespace, **more)
         self.write("POST", "endpointslices", namespace, body=body)
 
@@ -69,7 +69,7 @@ class KubeApi:
         self.write("DELETE", "endpointslices", namespace, name)
 
     def address(self, ip: str, pod: str | None = None, *, namespace: str | None = None, **more: Any) -> dict[str, Any]:
-        """For add_endpoints and set_endpoints."""
+        """Build an address for an Endpoints object."""
         return objects.address(ip, pod, namespace=namespace or self.namespace, **more)
 
     def add_endpoints(
@@ -102,26 +102,26 @@ class KubeApi:
         self.write("DELETE", "endpoints", namespace, name)
 
     def add_service(self, name: str, *, namespace: str | None = None, **more: Any) -> None:
-        """``more``: see :func:`tests.harness.kubernetes.objects.service`."""
+        """Create a Service. For ``more`` see :func:`tests.harness.kubernetes.objects.service`."""
         body = objects.service(name, namespace=namespace or self.namespace, **more)
         self.write("POST", "services", namespace, body=body)
 
     @contextlib.contextmanager
     def another_namespace(self) -> Iterator[str]:
-        """One more throw-away namespace."""
+        """Provide an additional temporary namespace."""
         yield f"other-{uuid.uuid4().hex[:8]}"
 
     def write(
         self, method: str, plural: str, namespace: str | None, name: str = "", body: Mapping[str, Any] | None = None
     ) -> Any:
-        """Any other change; the object as it is now."""
+        """Send a request for a namespaced object, and return the resulting object."""
         prefix = RESOURCES[plural][0] if plural in RESOURCES else "/api/v1"
         return self.request(
             method, f"{prefix}/namespaces/{namespace or self.namespace}/{plural}/{name}".rstrip("/"), body
         )
 
     def request(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
-        """:raises AssertionError: the server refuses it."""
+        """Send a request and return the decoded response; raise AssertionError on an HTTP error."""
         settings = self._client.configuration.auth_settings()
         headers = {**self.own_requests, **{setting["key"]: setting["value"] for setting in settings.values()}}
         headers["Content-Type"] = "application/merge-patch+json" if method == "PATCH" else "application/json"

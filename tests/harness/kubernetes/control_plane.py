@@ -1,17 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The other half of the Kubernetes double: API discovery, and the objects that whoever deploys something writes.
+"""Extends the Kubernetes double with API discovery and the resources that a deployment writes.
 
     with kube_api() as api:
-        control = controlled(api, "ops", "prod")              # these namespaces are there
+        control = controlled(api, "ops", "prod")              # these namespaces exist
         ansible.module("kubernetes.core.k8s", definition=…, apply=True, server_side_apply={…}, **api.auth)
         control.objects["ConfigMap", "ops", "selfheal"]
 
-It gets, lists, creates and deletes, and it takes server-side apply, with dry runs: what a manager no longer applies
-goes, what it never applied stays, what others have changed is a conflict unless forced, and an apply that changes
-nothing leaves the resourceVersion. As a real server does, it refuses what the published schema refuses
-(kubernetes-validate), and fills in defaults.
+It supports get, list, create, delete and server-side apply, with dry runs. An apply removes fields that the manager no
+longer applies, keeps fields that it never applied, conflicts with changes by others unless forced, and keeps the
+resourceVersion if nothing changes. Like a real server, it validates against the published schema (kubernetes-validate)
+and fills in defaults.
 
 https://kubernetes.io/docs/reference/using-api/server-side-apply/
 """
@@ -55,14 +55,14 @@ RESOURCES = (
 _PATH = re.compile(r"/(?:api|apis/([^/]+))/v1/namespaces/([^/]+)/([^/]+)(?:/([^/]+))?")
 _NAMESPACE = re.compile(r"/api/v1/namespaces(?:/([^/]+))?")
 _SURROGATE = re.compile(r"(?<!\\)(?:\\\\)*\\u[dD][89abAB]")
-"""How JSON may write a character beyond U+FFFF, and YAML may not: refused in an apply by Kubernetes 1.34."""
+"""A surrogate escape, valid in JSON but not in YAML. Kubernetes 1.34 rejects it in an apply."""
 _POD_DEFAULTS = {"dnsPolicy": "ClusterFirst", "schedulerName": "default-scheduler", "terminationGracePeriodSeconds": 30}
 _CONTAINER_DEFAULTS = {"imagePullPolicy": "IfNotPresent", "terminationMessagePath": "/dev/termination-log"}
 
 
 @dataclass
 class Control:
-    """``objects`` as they are stored; ``writes``: verb, kind, namespace and name of each that was no dry run."""
+    """The double's store of deployed objects. ``writes`` logs verb, kind, namespace and name, except for dry runs."""
 
     namespaces: set[str]
     version: str
@@ -72,29 +72,29 @@ class Control:
     _revision: int = 100
 
     def real(self, namespace: str) -> str:
-        """What a namespace of the test is called there."""
+        """Return the actual name of a test's namespace. On the double it is unchanged."""
         return namespace
 
     def forget_writes(self) -> None:
         self.writes.clear()
 
     def as_seen(self, writes: Sequence[str]) -> list[str]:
-        """These writes as ``writes`` has them: in this order."""
+        """Return the expected writes in the order in which ``writes`` reports them: unchanged on the double."""
         return list(writes)
 
     def put(self, body: Mapping[str, Any]) -> None:
-        """As somebody else makes something."""
+        """Create an object as another client would."""
         self.objects[body["kind"], body["metadata"]["namespace"], body["metadata"]["name"]] = dict(body)
 
     def edit(self, kind: str, namespace: str, name: str, path: Path, value: Any) -> None:
-        """As somebody else does with another tool."""
+        """Change one field of an object as another client would."""
         target: Any = self.objects[kind, namespace, name]
         for step in path[:-1]:
             target = target[step]
         target[path[-1]] = value
 
     async def answer(self, raw: web.BaseRequest) -> web.StreamResponse | None:
-        """None where it is not for this half of the double."""
+        """Handle a request, or return None to leave it to the rest of the double."""
         if raw.method == "GET" and (found := _discovery(raw.path)):
             return web.json_response(found)
         if match := _NAMESPACE.fullmatch(raw.path):
@@ -128,7 +128,7 @@ class Control:
         return answer
 
     def _namespace(self, name: str, method: str) -> web.StreamResponse:
-        """With all that is in it, as far as it is kept here."""
+        """Get, create or delete a namespace. Deleting it also deletes its objects in this store."""
         if method == "POST":
             self.namespaces.add(name)
         elif name not in self.namespaces:
@@ -199,7 +199,7 @@ class Control:
 
 
 def controlled(api: KubeDouble, *namespaces: str, version: str = kubernetes_validate.latest_version()) -> Control:
-    """:param version: of Kubernetes, whose schemas objects have to fit."""
+    """Attach a :class:`Control` to the double. ``version`` selects the Kubernetes schemas to validate against."""
     control = Control(set(namespaces), version)
     api.serve(control.answer)
     return control
@@ -247,7 +247,7 @@ def _discovery(path: str) -> dict[str, Any] | None:
 
 
 def _leaves(value: Any, path: Path = ()) -> Iterator[tuple[Path, Any]]:
-    """Lists are taken as a whole, as a server takes those that have no keys."""
+    """Yield the path and value of each leaf. A list is one leaf, as for a server's atomic lists."""
     if isinstance(value, Mapping) and (value or not path):
         for key, item in value.items():
             yield from _leaves(item, (*path, key))
@@ -276,7 +276,7 @@ def _merged(before: Mapping[str, Any], applied: Mapping[str, Any], wanted: Mappi
 
 
 def _stored(body: dict[str, Any]) -> None:
-    """Some of what a server makes of what it stores: defaults are in it, and no empty parts."""
+    """Normalize an object as a server would: fill in some defaults and remove empty parts."""
     for part in ("data", "binaryData"):
         if not body.get(part, True):
             del body[part]
@@ -297,5 +297,5 @@ def _stored(body: dict[str, Any]) -> None:
 
 
 def dump(objects: Mapping[Key, Any]) -> str:
-    """For messages of failed assertions."""
+    """Format the objects for an assertion message."""
     return json.dumps({" ".join(key): value for key, value in objects.items()}, indent=1)

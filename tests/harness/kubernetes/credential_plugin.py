@@ -16,7 +16,7 @@ NEVER = "2999-01-01T00:00:00Z"
 
 
 class CredentialPlugin:
-    """It gives the token of the double, unless told."""
+    """A credential plugin that returns the double's token by default."""
 
     def __init__(self, api: KubeDouble, directory: Path) -> None:
         self._api, self._directory = api, directory

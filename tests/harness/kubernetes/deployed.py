@@ -1,14 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is deployed to Kubernetes in tests, be it to the double or to the real cluster that TEST_KUBECONFIG names.
+"""Inspects what a test deployed, on the double or on the real cluster in TEST_KUBECONFIG.
 
     with any_control("ops", "prod") as (api, control):
         …                                                     # a deployment to control.real("ops")
         control.objects["ConfigMap", "ops", "selfheal"]
         assert control.writes == control.as_seen(["apply ConfigMap ops selfheal"])
 
-On a real cluster the namespaces are throw-away ones, and they have their names of the test in what is read here.
+A real cluster gets temporary namespaces. Objects read through this module show the test's namespace names instead.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ from tests.harness.kubernetes.api import KubeApi
 from tests.harness.kubernetes.control_plane import RESOURCES, Control, Key, Path, controlled
 from tests.harness.kubernetes.double import KubeDouble, RealCluster, any_kube_api
 
-_NOT_OURS = {"default", "kube-root-ca.crt"}
-_OF_THE_SERVER = ("generation", "managedFields")
+_BUILT_IN_OBJECTS = {"default", "kube-root-ca.crt"}
+_SERVER_MANAGED_FIELDS = ("generation", "managedFields")
 _REVISION = "deployment.kubernetes.io/revision"
-"""The annotation that a controller gives each Deployment some time after it was made."""
+"""The annotation that the controller adds to a Deployment shortly after its creation."""
 
 
 class RealControl:
-    """The part of a :class:`Control` for a real cluster, which tells what is there and not what was done to it."""
+    """The :class:`Control` interface for a real cluster. It derives writes by comparing snapshots."""
 
     def __init__(self, cluster: RealCluster, namespaces: Mapping[str, str]) -> None:
         self._cluster = cluster
@@ -38,17 +38,17 @@ class RealControl:
 
     @property
     def objects(self) -> dict[Key, dict[str, Any]]:
-        """As the test has written them, without what only the server writes."""
+        """The deployed objects, without the fields that only the server writes."""
         found = {}
         for resource in RESOURCES:
             for namespace, real in self._namespaces.items():
                 listed = self._cluster.request("GET", _path(resource.group, real, resource.plural))
-                for item in self._in_names_of_the_test(listed["items"]):
-                    if item["metadata"]["name"] not in _NOT_OURS:
-                        found[resource.kind, namespace, item["metadata"]["name"]] = _written(item)
+                for item in self._with_test_namespaces(listed["items"]):
+                    if item["metadata"]["name"] not in _BUILT_IN_OBJECTS:
+                        found[resource.kind, namespace, item["metadata"]["name"]] = _without_server_fields(item)
         return found
 
-    def _in_names_of_the_test(self, items: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    def _with_test_namespaces(self, items: list[dict[str, Any]]) -> list[dict[str, Any]]:
         text = json.dumps(items)
         for namespace, real in self._namespaces.items():
             text = text.replace(real, namespace)
@@ -57,7 +57,7 @@ class RealControl:
 
     @property
     def writes(self) -> list[str]:
-        """Since they were forgotten, sorted: nobody but the server knows in which order."""
+        """The writes since :meth:`forget_writes`, sorted because their real order is unknown."""
         after = self.objects
         gone = [f"delete {' '.join(key)}" for key in self._before if key not in after]
         return sorted(gone + [f"apply {' '.join(key)}" for key in after if after[key] != self._before.get(key)])
@@ -87,7 +87,7 @@ class RealControl:
 
 @contextlib.contextmanager
 def any_control(*namespaces: str) -> Iterator[tuple[KubeApi, Control | RealControl]]:
-    """An API where these namespaces are, and what is deployed there."""
+    """Provide an API server with these namespaces, and access to the objects deployed in them."""
     with contextlib.ExitStack() as stack:
         api = stack.enter_context(any_kube_api())
         if isinstance(api, RealCluster):
@@ -101,7 +101,7 @@ def any_control(*namespaces: str) -> Iterator[tuple[KubeApi, Control | RealContr
 def as_account(
     api: KubeApi, control: Control | RealControl, namespace: str, name: str, its_role_in: str
 ) -> dict[str, Any]:
-    """The options of ``config`` that lead to the API as this service account, whose rights a Role there gives it."""
+    """Return the ``config`` options to connect as a service account, with the permissions of its Role."""
     if isinstance(api, RealCluster):
         return api.as_account(control.real(namespace), name)
     assert isinstance(api, KubeDouble)
@@ -115,11 +115,11 @@ def _path(group: str, namespace: str, plural: str) -> str:
     return f"/{f'apis/{group}' if group else 'api'}/v1/namespaces/{namespace}/{plural}"
 
 
-def _written(item: dict[str, Any]) -> dict[str, Any]:
+def _without_server_fields(item: dict[str, Any]) -> dict[str, Any]:
     if item.pop("status", None) is not None:
-        # A controller writes there, which is a new version too.
+        # A controller's status update also changes resourceVersion, so use the generation instead.
         item["metadata"]["resourceVersion"] = item["metadata"]["generation"]
-    for key in _OF_THE_SERVER:
+    for key in _SERVER_MANAGED_FIELDS:
         item["metadata"].pop(key, None)
     annotations = item["metadata"].pop("annotations", {})
     annotations.pop(_REVISION, None)

@@ -7,19 +7,19 @@
         api.add_pod("chat-0", "10.1.0.1", labels={"app": "chat"})
         api.add_slice("chat-abc", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
         config = {"node_basename": "chat", "namespace": api.namespace, **api.auth}
-        api.kubeconfig(tmp_path / "config")                   # or so, for config.kubeconfig
-        api.terminate_pod("chat-0")                           # everything may change at any time
+        api.kubeconfig(tmp_path / "config")                   # alternatively, for config.kubeconfig
+        api.terminate_pod("chat-0")                           # objects can change at any time
         api.fail(403)                                         # every list, until api.heal()
         api.fail(500, page=2, times=1)                        # the second page, once
-        assert len(api.requests) == 2                         # what the client under test asked, in order
+        assert len(api.requests) == 2                         # requests of the client under test, in order
         assert api.watches == 1                               # how many watches are open now
         api.end_watches()                                     # and break_off_watches, freeze_watches, tell_watches
 
     with any_kube_api() as api:                               # the real cluster if there is one, else the double
 
-Both have the same methods to add, change and remove objects, in ``api.namespace`` unless told otherwise; a real cluster
-gets a throw-away namespace, which goes away at the end. Faults, what is done to watches, ``requests`` and ``load`` are
-the double's alone. Addresses should be neither loopback nor link-local: a real API server takes no such endpoint.
+Both have the same methods to add, change and remove objects, by default in ``api.namespace``. A real cluster gets a
+temporary namespace, which is deleted at the end. Only the double has faults, watch controls, ``requests`` and ``load``.
+Do not use loopback or link-local addresses: a real API server rejects such endpoints.
 """
 
 from __future__ import annotations
@@ -49,8 +49,11 @@ REASONS = {401: "Unauthorized", 403: "Forbidden", 404: "NotFound", 410: "Expired
 
 
 class KubeDouble(KubeApi):
-    """The double. ``requests``: what was asked of it, not counting its own writes. ``authority`` has signed its
-    certificate."""
+    """A fake Kubernetes API server with fault injection.
+
+    ``requests`` lists the requests received, except the harness's own. ``authority`` is the CA that signed its
+    certificate.
+    """
 
     def __init__(self, server: KubeServer, authority: CertificateAuthority, client: ApiClient) -> None:
         self.url = client.configuration.host
@@ -67,15 +70,15 @@ class KubeDouble(KubeApi):
 
     @property
     def faulted(self) -> list[Request]:
-        """Those that were answered with a fault."""
+        """The requests that were answered with a fault."""
         return self._server.faulted
 
     def take_only(self, token: str) -> None:
-        """From now on."""
+        """Accept only this token from now on."""
         self._server.token = token
 
     def load(self, objects: list[dict[str, Any]]) -> None:
-        """Thousands of objects at once (see ``tests.harness.kubernetes.objects``)."""
+        """Add many objects at once, bypassing HTTP (see ``tests.harness.kubernetes.objects``)."""
         self._server.load(objects)
 
     def kubeconfig(self, path: Path, *, namespace: str | None = None, user: Mapping[str, Any] | None = None) -> str:
@@ -84,7 +87,7 @@ class KubeDouble(KubeApi):
         return str(path)
 
     def forward(self, pod: str, connect: Connect, *, namespace: str | None = None) -> None:
-        """From now on port-forwards to this pod end there (see ``tests.harness.kubernetes.kubelet``)."""
+        """Route port-forwards for this pod to ``connect`` (see ``tests.harness.kubernetes.kubelet``)."""
         self._server.networks[namespace or self.namespace, pod] = connect
 
     @property
@@ -98,7 +101,7 @@ class KubeDouble(KubeApi):
         return len(self._server.watches.open)
 
     def end_watches(self) -> None:
-        """As at the end of their time, and as when the server is told to stop."""
+        """End all watches cleanly, as at their timeout or at server shutdown."""
 
         def end(watches: Watches) -> None:
             for watch in watches.open:
@@ -108,7 +111,7 @@ class KubeDouble(KubeApi):
         self._server.with_watches(end)
 
     def break_off_watches(self) -> None:
-        """In the middle of what they have to say."""
+        """Abort the connections of all watches mid-stream."""
 
         def abort(watches: Watches) -> None:
             for watch in watches.open:
@@ -118,21 +121,21 @@ class KubeDouble(KubeApi):
         self._server.with_watches(abort)
 
     def freeze_watches(self) -> None:
-        """Until :meth:`heal` none says anything more, not even that it has ended."""
+        """Stop all watches from sending anything, even their end, until :meth:`heal` is called."""
         self._server.with_watches(lambda watches: setattr(watches, "frozen", True))
 
     def tell_watches(self, data: bytes) -> None:
-        """Send all of them these very bytes."""
+        """Send raw bytes on all open watches."""
 
-        def tell(watches: Watches) -> None:
+        def send(watches: Watches) -> None:
             for watch in watches.open:
                 watch.raw_lines.append(data)
                 watch.woken.set()
 
-        self._server.with_watches(tell)
+        self._server.with_watches(send)
 
     def bookmark(self) -> None:
-        """Send one to all that take them."""
+        """Send a bookmark on all watches that allow bookmarks."""
 
         def bookmark(watches: Watches) -> None:
             for watch in watches.open:
@@ -141,22 +144,22 @@ class KubeDouble(KubeApi):
         self._server.with_watches(bookmark)
 
     def compact(self) -> None:
-        """Forget the past: a watch from before now is too old."""
+        """Discard the change history, so that a watch from an earlier version gets 410."""
         self._server.with_watches(lambda watches: watches.journal.compact())
 
     def serve(self, control: Callable[[web.BaseRequest], Awaitable[web.StreamResponse | None]] | None) -> None:
-        """Let this answer what it has an answer for (see ``control_plane``); None is nothing."""
+        """Install a handler that may answer requests first (see ``control_plane``); None removes it."""
         self._server.control = control
 
     def restrict(self, rules: Sequence[Mapping[str, Any]] | None) -> None:
-        """Allow what a Role with these rules in ``namespace`` allows, and no more; None is everything."""
+        """Allow only what a Role with these rules in ``namespace`` allows; None allows everything."""
         self._server.role = None if rules is None else Role(self.namespace, rules)
 
-    # Faults. ``where``: namespace (only there), on (the end of the path: "/chat-0/portforward"), page (only that one of
-    # a list, from 1), watch (only those, or only others), times (then all is well again).
+    # Faults. ``where`` limits a fault to: namespace, on (a path suffix such as "/chat-0/portforward"), page (a page
+    # number, from 1), watch (True for watches only, False for other requests), times (a number of requests).
 
     def fail(self, code: int, message: str = "", *, headers: Mapping[str, str] | None = None, **where: Any) -> None:
-        """Answer with an error as the API server words it."""
+        """Respond with an HTTP error in the API server's format."""
         reason = REASONS.get(code, "InternalError")
 
         async def answer(request: web.BaseRequest) -> web.StreamResponse:
@@ -165,7 +168,7 @@ class KubeDouble(KubeApi):
         self.add_fault(answer, where)
 
     def answer(self, body: bytes, *, code: int = 200, content_type: str = "application/json", **where: Any) -> None:
-        """Answer with these very bytes."""
+        """Respond with this raw body."""
 
         async def answer(_request: web.BaseRequest) -> web.StreamResponse:
             return web.Response(body=body, status=code, content_type=content_type)
@@ -173,7 +176,7 @@ class KubeDouble(KubeApi):
         self.add_fault(answer, where)
 
     def hang(self, **where: Any) -> None:
-        """Take the request and say nothing."""
+        """Accept requests and never respond."""
 
         async def answer(_request: web.BaseRequest) -> web.StreamResponse:
             await self._server.stopping.wait()
@@ -182,7 +185,7 @@ class KubeDouble(KubeApi):
         self.add_fault(answer, where)
 
     def drip(self, **where: Any) -> None:
-        """Answer a byte at a time, each in time and the whole never."""
+        """Respond one byte at a time, fast enough to avoid a read timeout, and never finish."""
 
         async def answer(request: web.BaseRequest) -> web.StreamResponse:
             response = web.StreamResponse(headers={"Content-Type": "application/json"})
@@ -213,7 +216,7 @@ class KubeDouble(KubeApi):
         self._server.with_watches(lambda watches: setattr(watches, "frozen", False))
 
     def add_fault(self, answer: Answer, where: Mapping[str, Any]) -> None:
-        """Answer with what this makes of the request."""
+        """Respond to matching requests with a custom handler."""
         self._server.faults.append(Fault(answer, **where))
 
 
@@ -230,7 +233,8 @@ class RealCluster(KubeApi):
     def another_namespace(self) -> Iterator[str]:
         name = f"selfheal-test-{uuid.uuid4().hex[:8]}"
         self.request("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
-        # Pods are refused until a controller has given the namespace its account; our own one needs no waiting.
+        # Pods are rejected until the namespace has a default service account. Create it rather than wait for the
+        # controller.
         with contextlib.suppress(AssertionError):
             self.write("POST", "serviceaccounts", name, body={"metadata": {"name": "default"}})
         try:
@@ -241,13 +245,13 @@ class RealCluster(KubeApi):
             self.request("DELETE", f"/api/v1/namespaces/{name}")
 
     def as_account(self, namespace: str, name: str) -> dict[str, Any]:
-        """The options of ``config`` that lead there as this service account."""
+        """Return the ``config`` options to connect as this service account."""
         token = self.write("POST", "serviceaccounts", namespace, f"{name}/token", {"spec": {}})["status"]["token"]
         there = self._client.configuration
         return {"host": there.host, "ca_cert": there.ssl_ca_cert, "api_key": token}
 
     def add_pod(self, name: str, ip: str | None = None, *, namespace: str | None = None, **more: Any) -> None:
-        more.pop("node", None)  # the pod would be taken for an orphan of a node that is not there
+        more.pop("node", None)  # a pod on a Node that does not exist would be garbage-collected
         super().add_pod(name, ip, namespace=namespace, **more)
 
 
@@ -260,11 +264,11 @@ def kube_api(
     client_certificate: bool = False,
     authority: Callable[[Path], CertificateAuthority] = CertificateAuthority,
 ) -> Iterator[KubeDouble]:
-    """The double, on a free port of ``host``.
+    """Run the double on a free port of ``host``.
 
-    :param tls: without it, it is like a ``kubectl proxy``.
-    :param client_certificate: it takes nobody without one, such as that in its ``client_certificate``.
-    :param authority: signs its certificate, from the directory that it is to have.
+    :param tls: False serves plain HTTP, like ``kubectl proxy``.
+    :param client_certificate: require a client certificate, such as the double's ``client_certificate``.
+    :param authority: creates the CA that signs the server's certificate, given a directory.
     """
     with tempfile.TemporaryDirectory(prefix="kube-api-") as directory:
         signer = authority(Path(directory))
@@ -288,7 +292,7 @@ def kube_api(
 
 @contextlib.contextmanager
 def any_kube_api() -> Iterator[KubeApi]:
-    """The cluster that the environment variable TEST_KUBECONFIG names, else the double."""
+    """Provide the real cluster in the environment variable TEST_KUBECONFIG if it is set, otherwise the double."""
     kubeconfig = os.environ.get("TEST_KUBECONFIG")
     with _real_kube_api(kubeconfig) if kubeconfig else kube_api() as api:
         yield api

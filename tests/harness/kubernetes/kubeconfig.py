@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A kubeconfig, of the double or of a cluster of the tests' own."""
+"""Writes a kubeconfig for the double or for a test cluster."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import yaml
 def write_kubeconfig(
     path: Path, server: str, ca_cert: Path | str, user: Mapping[str, Any], namespace: str | None = None
 ) -> None:
-    """With the one context ``tests``, for nobody else to read."""
+    """Write a kubeconfig with the single context ``tests``, readable only by its owner."""
     context = {"cluster": "tests", "user": "tests", **({"namespace": namespace} if namespace else {})}
     content = {
         "apiVersion": "v1",

@@ -26,7 +26,7 @@ from aiohttp import WSMsgType, web
 PROTOCOL = "v4.channel.k8s.io"
 
 Connect = Callable[[int], socket.socket]
-"""A connection to a port of a pod's localhost; :raises OSError: nothing takes it."""
+"""Connects to a port on a pod's localhost, or raises OSError."""
 
 _HELPER = """
 import os, socket, sys
@@ -42,12 +42,13 @@ while port := channel.recv(8):
 
 @contextlib.contextmanager
 def pod_network(prefix: Sequence[str]) -> Iterator[Connect]:
-    """
-    :param prefix: what runs a command inside the pod's network namespace.
+    """Provide a function that opens connections inside a pod's network namespace.
+
+    :param prefix: the command prefix that runs a program in that namespace.
     """
     ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with ours:
-        # It ends with us: what it reads comes to its end.
+        # The helper exits at EOF on its input, so it never outlives this process.
         process = subprocess.Popen([*prefix, sys.executable, "-S", "-c", _HELPER], stdin=theirs.fileno())
         theirs.close()
 
@@ -67,12 +68,12 @@ def pod_network(prefix: Sequence[str]) -> Iterator[Connect]:
 
 
 def on_loopback(address: str) -> Connect:
-    """A pod whose processes listen on this loopback address."""
+    """Return a connect function for a pod whose processes listen on this loopback address."""
     return lambda port: socket.create_connection((address, port), 5)
 
 
 async def port_forward(request: web.BaseRequest, connect: Connect, pod: str) -> web.StreamResponse:
-    """Serve one request; it returns when the port-forward is over."""
+    """Serve one port-forward request until it ends."""
     websocket = web.WebSocketResponse(protocols=(PROTOCOL,))
     await websocket.prepare(request)
     ports = [int(port) for value in request.query.getall("ports") for port in value.split(",")]

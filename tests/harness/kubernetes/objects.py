@@ -36,7 +36,7 @@ def pod(
     hostname: str | None = None,
     node: str | None = None,
 ) -> dict[str, Any]:
-    """``ips`` are all its addresses; ``ip`` is the first of them where both are given."""
+    """Build a pod. ``ips`` are all its addresses; if both are given, ``ip`` must be the first of them."""
     body: dict[str, Any] = {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -48,7 +48,7 @@ def pod(
             "annotations": dict(annotations or {}),
         },
         "spec": {
-            # No scheduler of this name exists: on a real cluster the pod is never run, and nobody else sets its status.
+            # No scheduler has this name, so a real cluster never runs the pod or overwrites its status.
             "schedulerName": "nobody",
             "containers": [{"name": "main", "image": "none.invalid/none"}],
         },
@@ -161,7 +161,7 @@ def service(
     labels: Mapping[str, str] | None = None,
     families: Sequence[str] = (),
 ) -> dict[str, Any]:
-    """A headless one. Without a selector nobody but its maker writes its endpoints."""
+    """Build a headless Service. Without a selector, Kubernetes does not manage its endpoints."""
     body: dict[str, Any] = {
         "apiVersion": "v1",
         "kind": "Service",

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster that lives as long as a command: etcd, and Kubernetes' own API server and controllers.
+"""Runs a command against a temporary control plane: etcd, kube-apiserver and kube-controller-manager.
 
     python -m tests.harness.kubernetes.own_cluster COMMAND [ARGUMENT...]        # with TEST_KUBECONFIG
 
-The programs are on PATH. There is no kubelet: what a pod is like is written by the tests, and it runs nothing.
+The programs must be on PATH. There is no kubelet: tests write the pods' status, and no container runs.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _PORT = 6443
 
 @contextmanager
 def own_cluster() -> Iterator[Path]:
-    """The path of its administrator's kubeconfig."""
+    """Start the control plane, and yield the path of its administrator's kubeconfig."""
     (address,) = loopback_addresses(1)
     with ExitStack() as stack:
         (store,) = stack.enter_context(etcds(1))
@@ -77,7 +77,7 @@ def own_cluster() -> Iterator[Path]:
 
 @contextmanager
 def _running(home: Path, command: Sequence[str]) -> Iterator[subprocess.Popen[bytes]]:
-    """What it says is in a file beside the others of ``home``."""
+    """Run a program for the duration of the context, with its output in a log file in ``home``."""
     with (home / f"{command[0]}.log").open("wb") as log:
         process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", *command], cwd=home, stdin=subprocess.DEVNULL, stdout=log, stderr=log

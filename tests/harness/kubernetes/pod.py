@@ -1,17 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The container of a manifest as a process of this machine, with what a kubelet would give it.
+"""Runs a manifest's container as a local process, with the environment that a kubelet would give it.
 
     with container(template["spec"], objects, api, "ops", tmp_path) as running:
-        running.until(condition, 120, "a mesh")   # it goes on
+        running.until(condition, 120, "a mesh")   # it must keep running
     running.ends(120)                         # its output, once it has ended by itself
         running.stop(60)                          # as when the pod is deleted; its output
 
-It sees a root file system of its own, which nobody can write to: this machine's programs, this checkout and this
-environment are its image. Its volumes are what the manifest says, with the owners and modes that a kubelet gives them;
-user, groups, privileges, environment and working directory are the manifest's as well. Its network is this machine's,
-so that it reaches the API double as if that were its cluster's. Only root can start it.
+The process gets its own read-only root file system, made of this machine's programs, this checkout and this Python
+environment. Volumes, user, groups, privileges, environment and working directory follow the manifest, with the file
+owners and modes that a kubelet sets. It uses the host network, so that it can reach the API double. Requires root.
 """
 
 from __future__ import annotations
@@ -49,7 +48,7 @@ _IMAGE = (
     sys.base_prefix,
     str(ROOT),
 )
-_FIXED = {
+_BASE_ENVIRONMENT = {
     "PATH": f"{Path(sys.executable).parent}:/usr/bin:/bin",
     "ANSIBLE_COLLECTIONS_PATH": str(ROOT / ".build" / "collections"),
     "LC_ALL": "C.UTF-8",
@@ -57,7 +56,7 @@ _FIXED = {
 
 
 class Container:
-    """One that runs. ``process`` is what a kubelet sends its signals to."""
+    """A running container. ``process`` is its main process, to which a kubelet would send signals."""
 
     def __init__(self, process: subprocess.Popen[str], output: Path) -> None:
         self.process = process
@@ -69,9 +68,7 @@ class Container:
         return self._output.read_text()
 
     def until(self, condition: Callable[[], bool], timeout: float, what: str) -> None:
-        """
-        :raises AssertionError: it ended before, or has not come to it, with all that it said.
-        """
+        """Wait for a condition. Fail with the container's output if it exits first or the wait times out."""
         try:
             wait_until(lambda: condition() or self.process.poll() is not None, timeout, what)
         except AssertionError as error:
@@ -79,15 +76,13 @@ class Container:
         assert self.process.poll() is None, self.output
 
     def ends(self, timeout: float) -> str:
-        """
-        :raises AssertionError: it failed, with all that it said.
-        """
+        """Wait for the container to exit successfully, and return its output."""
         self._wait(timeout)
         assert self.process.returncode == 0, self.output
         return self.output
 
     def stop(self, timeout: float) -> str:
-        """SIGTERM, and nothing of it is left once it is gone."""
+        """Send SIGTERM, wait until all the container's processes have ended, and return its output."""
         self._seen.update(descendants_of(self.process.pid))
         self.process.terminate()
         self._wait(timeout)
@@ -116,8 +111,9 @@ def container(
     namespace: str,
     directory: Path,
 ) -> Iterator[Container]:
-    """
-    :param pod: the specification, of one container.
+    """Start the pod's container, and kill it when the context ends.
+
+    :param pod: the pod spec, which must have exactly one container.
     :param objects: the ConfigMaps and Secrets that it mounts, by kind and name.
     """
     (main,) = pod["containers"]
@@ -139,7 +135,7 @@ def container(
     output = directory / "output"
     with output.open("w") as file:
         process = subprocess.Popen(
-            ["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", *_as_it_says(pod, main, api)],
+            ["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", *_container_command(pod, main, api)],
             env={},
             stdin=subprocess.DEVNULL,
             stdout=file,
@@ -179,7 +175,7 @@ exec chroot "$root" "$@"
 
 
 def _image() -> list[str]:
-    """Without what is below another one, save links, which are not mounts."""
+    """Return the host paths that form the image, omitting paths under another path unless that path is a symlink."""
     places = [place for place in dict.fromkeys(_IMAGE) if os.path.exists(place)]
     return [
         place
@@ -211,7 +207,7 @@ def _volume(
 
 
 def _files(path: str, files: Mapping[str, str], group: int, directory: Path) -> str:
-    """As a kubelet lays them out: root's, readable for the group of the pod, and each a link to a link's directory."""
+    """Write volume files like a kubelet (root-owned, group-readable, behind symlinks); return the mount command."""
     now = directory / "..now"
     now.mkdir(parents=True)
     (directory / "..data").symlink_to("..now")
@@ -225,14 +221,14 @@ def _files(path: str, files: Mapping[str, str], group: int, directory: Path) -> 
     return f'mkdir -p "$root{path}"; mount --bind {shlex.quote(str(directory))} "$root{path}"'
 
 
-def _as_it_says(pod: Mapping[str, Any], main: Mapping[str, Any], api: KubeDouble) -> Sequence[str]:
-    """The command, with all that the security context and the environment say."""
+def _container_command(pod: Mapping[str, Any], main: Mapping[str, Any], api: KubeDouble) -> Sequence[str]:
+    """Build the command line that applies the manifest's security context and environment."""
     context, own = pod["securityContext"], main["securityContext"]
     assert own["readOnlyRootFilesystem"] is True
     assert own["allowPrivilegeEscalation"] is False
     assert own["capabilities"] == {"drop": ["ALL"]}, json.dumps(own)
     host, port = api.url.removeprefix("https://").split(":")
-    environment = {**_FIXED, "KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": port}
+    environment = {**_BASE_ENVIRONMENT, "KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": port}
     environment.update({variable["name"]: variable["value"] for variable in main["env"]})
     return [
         *["setpriv", "--reuid", str(context["runAsUser"]), "--regid", str(context["runAsGroup"])],

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Port-forwards to a pod of the Kubernetes double, and why one does not come about.
+"""Helpers that open port-forwards to a pod of the Kubernetes double, or return why that fails.
 
 with echoing() as echo, api_with_a_pod() as server, forwarding(server, echo) as api:
-    why(api, timeout=1)
+    unreachable_reason(api, timeout=1)
 """
 
 from __future__ import annotations
@@ -35,8 +35,8 @@ from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
 
 NODE = Node("chat@10.1.0.1", "10.1.0.1", attributes={"pod_name": "chat-0", "namespace": "prod"})
-STRAY = Node("chat@10.1.0.1")
-SLOW = 20.0
+UNLISTED_NODE = Node("chat@10.1.0.1")
+TIMEOUT = 20.0
 EPMD = 4369
 
 T = TypeVar("T")
@@ -50,7 +50,7 @@ class _Echo(socketserver.BaseRequestHandler):
 
 @contextlib.contextmanager
 def echoing() -> Iterator[tuple[str, int]]:
-    """What runs in the pod: whatever comes goes back."""
+    """Run an echo server that stands in for the pod's process, and yield its address and port."""
     address = loopback_addresses(1)[0]
     with socketserver.ThreadingTCPServer((address, 0), _Echo) as server:
         server.daemon_threads = True
@@ -72,10 +72,10 @@ def api_with_a_pod() -> Iterator[KubeDouble]:
 
 @contextlib.contextmanager
 def forwarding(server: KubeDouble, echo: tuple[str, int]) -> Iterator[KubeDouble]:
-    """Port-forwards to the pod end at what echoes, and all is well again at the end."""
+    """Route the pod's port-forwards to the echo server, and reset the double afterwards."""
 
     def connect(port: int) -> socket.socket:
-        if port == EPMD:  # this machine may have one on all of its addresses
+        if port == EPMD:  # a real epmd on this machine may listen on all addresses
             raise ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused")
         return on_loopback(echo[0])(port)
 
@@ -96,28 +96,28 @@ def config(api: KubeDouble, **more: Any) -> dict[str, Any]:
     return dict(source_of({"topology": "t", "strategy": "kubernetes", "config": given}).config)
 
 
-def reach(api: KubeDouble, **more: Any) -> PortForwardTransport:
+def make_transport(api: KubeDouble, **more: Any) -> PortForwardTransport:
     source = source_of({"topology": "t", "strategy": "kubernetes", "config": config(api, **more)})
     return PortForwardTransport(source)
 
 
-def why(api: KubeDouble, node: Node = NODE, **more: Any) -> str:
-    """Why no connection comes about; and nothing is left of the attempt."""
+def unreachable_reason(api: KubeDouble, node: Node = NODE, **more: Any) -> str:
+    """Try to connect to a node through a port-forward, and return why it is unreachable."""
     return failure(api, node, **more).reason
 
 
 def failure(
-    api: KubeDouble, node: Node = NODE, *, timeout: float = SLOW, port: int | None = None, **more: Any
+    api: KubeDouble, node: Node = NODE, *, timeout: float = TIMEOUT, port: int | None = None, **more: Any
 ) -> UnreachableError:
-    """The error behind :func:`why`."""
+    """Return the UnreachableError for a node, after checking that no task is left and the token is not shown."""
 
     async def attempt() -> UnreachableError:
-        way = reach(api, **more)
+        transport = make_transport(api, **more)
         try:
             with pytest.raises(UnreachableError) as raised:
-                await way.open(node, timeout=timeout, cookie=COOKIE, port=port)
+                await transport.open(node, timeout=timeout, cookie=COOKIE, port=port)
         finally:
-            await way.close()
+            await transport.close()
         assert len(asyncio.all_tasks()) == 1
         return raised.value
 
@@ -128,17 +128,17 @@ def failure(
     return error
 
 
-def through(
+def with_port_forward(
     api: KubeDouble,
     port: int,
     work: Callable[[PortForward], Awaitable[T]],
     *,
     server_config: dict[str, Any] | None = None,
 ) -> T:
-    """Do something with one port-forward."""
+    """Open a port-forward, run ``work`` with it, and close it."""
 
     async def main() -> T:
-        deadline = asyncio.get_running_loop().time() + SLOW
+        deadline = asyncio.get_running_loop().time() + TIMEOUT
         server = await ApiServer.open(server_config or config(api), deadline)
         forward = await PortForward.open(server, Pod(api.namespace, "chat-0"), port, deadline)
         try:
@@ -150,7 +150,7 @@ def through(
     return asyncio.run(main())
 
 
-async def hello(forward: PortForward) -> bytes:
+async def echo_hello(forward: PortForward) -> bytes:
     loop = asyncio.get_running_loop()
     await loop.sock_sendall(forward.socket, b"hello")
     return await loop.sock_recv(forward.socket, 100)

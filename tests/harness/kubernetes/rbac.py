@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a Role allows, as an API server decides it.
+"""Evaluates RBAC Role rules the way an API server does.
 
 https://kubernetes.io/docs/reference/access-authn-authz/authorization/#determine-the-request-verb
 """
@@ -22,13 +22,13 @@ _VERBS = {"GET": "get", "POST": "create", "PATCH": "patch", "DELETE": "delete"}
 
 @dataclass(frozen=True)
 class Role:
-    """``rules`` are those of the object of that kind."""
+    """A namespaced RBAC Role. ``rules`` has the format of a Role object's rules."""
 
     namespace: str
     rules: Sequence[Mapping[str, Any]]
 
     def refusal(self, method: str, path: str, watching: bool = False) -> str | None:
-        """The message of the 403, or None for what is allowed."""
+        """Return the message of the 403 response, or None if the request is allowed."""
         found = _PATH.fullmatch(path)
         if not found:
             return f'User "{_USER}" cannot {_VERBS[method]} path "{path}"'
@@ -37,7 +37,7 @@ class Role:
         if found["subresource"]:
             resource += f"/{found['subresource']}"
         if resource == "pods/portforward" and method == "GET":
-            verbs.append("create")  # of a WebSocket, since Kubernetes 1.35
+            verbs.append("create")  # a WebSocket needs it since Kubernetes 1.35
         what = f'{found["plural"]} "{name}"' if name else found["plural"]
         for verb in verbs:
             if found["namespace"] != self.namespace or not self._allows(verb, group, resource):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Label and field selectors as an API server understands and refuses them.
+"""Parses label and field selectors the way an API server does.
 
 https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
 https://kubernetes.io/docs/concepts/overview/working-with-objects/field-selectors/
@@ -32,17 +32,13 @@ Matches = Callable[[Mapping[str, Any]], bool]
 
 
 def label_selector(text: str) -> Matches:
-    """
-    :raises ValueError: with the text of a real server's 400.
-    """
+    """Compile a label selector to a predicate; raise ValueError with a real server's message if it is invalid."""
     requirements = [_requirement(part.strip()) for part in re.split(r",(?![^(]*\))", text) if text]
     return lambda item: all(holds(item["metadata"].get("labels") or {}) for holds in requirements)
 
 
 def field_selector(text: str, resource: str) -> Matches:
-    """
-    :raises ValueError: with the text of a real server's 400.
-    """
+    """Compile a field selector to a predicate; raise ValueError with a real server's message if it is invalid."""
     tests = []
     for part in filter(None, text.split(",")):
         found = re.fullmatch(r"([\w.]+)(==|=|!=)(.*)", part)

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The server behind ``double``: kmock's Kubernetes emulator over real HTTPS, in a thread of its own.
 
-The emulator keeps the objects and serves create, patch and delete. What it lacks is here: a token check, roles,
-lists with selectors and pages, watches, port-forwards, and faults.
+The emulator stores objects and serves create, patch and delete. This module adds a token check, roles, lists with
+selectors and pages, watches, port-forwards and faults.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from tests.harness.kubernetes.selectors import field_selector, label_selector
 from tests.harness.kubernetes.watches import Watches, plural_of
 
 _PORT_FORWARD = re.compile(r"/api/v1/namespaces/([^/]+)/pods/([^/]+)/portforward")
-OWN_REQUEST = "X-Test-Harness"  # the harness's own writes are neither counted nor disturbed
+OWN_REQUEST = "X-Test-Harness"  # marks the harness's own requests, which are not recorded and get no faults
 
 T = TypeVar("T")
 Answer = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
@@ -48,7 +48,7 @@ class Request(NamedTuple):
 
 @dataclass
 class Fault:
-    """Instead of the true answer, while ``times`` lasts (None: until it is healed)."""
+    """A response that replaces the normal one for matching requests, ``times`` times (None: until healed)."""
 
     answer: Answer
     namespace: str | None = None
@@ -109,7 +109,7 @@ class KubeServer:
         self._thread.join()
 
     def load(self, objects: list[dict[str, Any]]) -> None:
-        """Put many objects in at once, past HTTP."""
+        """Add many objects at once, bypassing HTTP."""
 
         async def put() -> None:
             for item in objects:
@@ -123,7 +123,7 @@ class KubeServer:
         asyncio.run_coroutine_threadsafe(put(), self._loop).result()
 
     def with_watches(self, work: Callable[[Watches], None]) -> None:
-        """In the server's own thread."""
+        """Call ``work`` with the open watches, in the server's thread."""
 
         async def run() -> None:
             self.watches.wake()
@@ -154,7 +154,7 @@ class KubeServer:
             self._started.set()
             await self.stopping.wait()
             await runner.cleanup()
-            for transport in self._transports:  # those whose other end takes no leave
+            for transport in self._transports:  # connections that the client did not close
                 transport.abort()
             await asyncio.sleep(0)
 
@@ -200,7 +200,7 @@ class KubeServer:
         finally:
             self._emulating -= 1
             if not self._emulating:
-                # kmock 0.8 goes through all earlier requests for each one: 50 ms after a hundred.
+                # kmock 0.8 scans all earlier requests for each new request, which takes 50 ms after a hundred.
                 self._emulator._requests.clear()
             self.watches.wake()
 
@@ -232,7 +232,7 @@ class KubeServer:
         except ValueError as error:
             raise kmock.KubernetesError(400, "BadRequest", str(error)) from None
         if token := query.get("continue"):
-            snapshot, start = _opened(token)
+            snapshot, start = _decode_continue_token(token)
         else:
             journal = self.watches.journal
             found = journal.bodies(plural, request.namespace)
@@ -243,7 +243,7 @@ class KubeServer:
         prefix, kind = RESOURCES[plural]
         metadata = {"resourceVersion": str(version)}
         if end < len(items):
-            metadata["continue"] = _sealed(snapshot, end, int(query["limit"]))
+            metadata["continue"] = _encode_continue_token(snapshot, end, int(query["limit"]))
         return {
             "kind": kind,
             "apiVersion": prefix.removeprefix("/apis/").removeprefix("/api/"),
@@ -253,7 +253,7 @@ class KubeServer:
 
 
 def status(code: int, reason: str, message: str, headers: Mapping[str, str] | None = None) -> web.Response:
-    """The error object of a real API server."""
+    """Build an error response with a Status object, as a real API server sends it."""
     body = {
         "kind": "Status",
         "apiVersion": "v1",
@@ -266,11 +266,11 @@ def status(code: int, reason: str, message: str, headers: Mapping[str, str] | No
     return web.json_response(body, status=code, headers=headers)
 
 
-def _sealed(snapshot: int, start: int, limit: int) -> str:
+def _encode_continue_token(snapshot: int, start: int, limit: int) -> str:
     return base64.urlsafe_b64encode(json.dumps([snapshot, start, start // limit + 1]).encode()).decode()
 
 
-def _opened(token: str) -> tuple[int, int]:
+def _decode_continue_token(token: str) -> tuple[int, int]:
     snapshot, start, _page = json.loads(base64.urlsafe_b64decode(token))
     return snapshot, start
 

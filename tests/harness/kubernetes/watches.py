@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Watches of the Kubernetes double: what was written to its objects, in order, told as an API server tells it.
+"""Serves the Kubernetes double's watches: streams object changes in order, as an API server does.
 
 https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 """
@@ -20,14 +20,14 @@ from tests.harness.kubernetes.objects import RESOURCES, uid_of
 from tests.harness.kubernetes.selectors import Matches, field_selector, label_selector
 
 FIRST_VERSION = 1000
-_LONGEST = 1800
-_POLL = 0.1  # seconds in which a client that went away is noticed
+_DEFAULT_TIMEOUT = 1800
+_POLL = 0.1  # seconds between checks for a disconnected client
 
 Body = Mapping[str, Any]
 
 
 class Change(NamedTuple):
-    """``before`` is None for what was created, ``after`` for what was removed."""
+    """One change to an object. ``before`` is None for a creation, and ``after`` is None for a deletion."""
 
     version: int
     plural: str
@@ -51,7 +51,7 @@ class Journal:
         self._bodies: dict[Any, Body] = {}
 
     def note(self) -> bool:
-        """Write down what happened since the last time, and say whether something did."""
+        """Record the changes since the last call, and return True if there were any."""
         before = self.version
         for key, item in self._objects.items():
             last, seen = self._seen.get(key, (item, 0))
@@ -61,7 +61,7 @@ class Journal:
         return self.version != before
 
     def bodies(self, plural: str, namespace: str | None) -> list[Body]:
-        """What is there, by namespace and name."""
+        """Return the current objects of a resource, sorted by namespace and name."""
         self.note()
         return [
             body
@@ -75,7 +75,7 @@ class Journal:
         return [change for change in self._changes[version - self.version :] if change.version > version]
 
     def compact(self) -> None:
-        """Forget what happened until now: no watch can start from before."""
+        """Discard the change history, so that no watch can start from an earlier version."""
         self.note()
         self.version += 1
         self.oldest = self.version
@@ -110,9 +110,7 @@ class Watches:
                 watch.woken.set()
 
     async def serve(self, raw: web.BaseRequest, plural: str, namespace: str | None) -> web.StreamResponse:
-        """
-        :raises ValueError: with the text of a real server's 400.
-        """
+        """Serve one watch request; raise ValueError with a real server's message if its query is invalid."""
         self.journal.note()
         watch = _Watch(self, raw, plural, namespace)
         response = web.StreamResponse(headers={"Content-Type": "application/json"})
@@ -150,7 +148,7 @@ class _Watch:
         self._version = query.get("resourceVersion", "")
         if self._version and not self._version.isdigit():
             raise ValueError(f'resourceVersion: Invalid value: "{self._version}": invalid syntax')
-        self._seconds = float(query.get("timeoutSeconds", _LONGEST))
+        self._seconds = float(query.get("timeoutSeconds", _DEFAULT_TIMEOUT))
         self._bookmarks = query.get("allowWatchBookmarks") in ("true", "1")
 
     def bookmark(self) -> None:
@@ -165,26 +163,26 @@ class _Watch:
         if not position:
             position = self._journal.version
             for body in self._journal.bodies(self._plural, self._namespace):
-                if self._takes(body):
+                if self._selects(body):
                     await response.write(_line("ADDED", {**_type_of(self._plural), **body}))
         elif position < self._journal.oldest:
             await response.write(_line("ERROR", _expired(position, self._journal.oldest)))
             return
-        while not (self.is_ending or self._watches.is_stopping or self._is_left()):
+        while not (self.is_ending or self._watches.is_stopping or self._client_disconnected()):
             self.woken.clear()
             if not self._watches.frozen:
-                position = await self._tell(response, position)
+                position = await self._send_pending(response, position)
                 if asyncio.get_running_loop().time() >= ends:
                     self.bookmark()
-                    await self._tell(response, position)
+                    await self._send_pending(response, position)
                     return
             with contextlib.suppress(asyncio.TimeoutError):
                 await asyncio.wait_for(self.woken.wait(), _POLL)
 
-    def _is_left(self) -> bool:
+    def _client_disconnected(self) -> bool:
         return self.transport is None or self.transport.is_closing()
 
-    async def _tell(self, response: web.StreamResponse, position: int) -> int:
+    async def _send_pending(self, response: web.StreamResponse, position: int) -> int:
         for change in self._journal.after(position):
             position = change.version
             if line := self._line_of(change):
@@ -194,11 +192,11 @@ class _Watch:
         return position
 
     def _line_of(self, change: Change) -> bytes | None:
-        """To a watch, what begins to match is added, and what matches no more is deleted."""
+        """Build the event for a change, if any. An object that starts or stops matching is ADDED or DELETED."""
         if change.plural != self._plural or self._namespace not in (None, change.namespace):
             return None
-        before = change.before if self._takes(change.before) else None
-        after = change.after if self._takes(change.after) else None
+        before = change.before if self._selects(change.before) else None
+        after = change.after if self._selects(change.after) else None
         body = after or before
         if body is None:
             return None
@@ -206,12 +204,12 @@ class _Watch:
         metadata = {**body["metadata"], "resourceVersion": str(change.version)}
         return _line(type_, {**_type_of(self._plural), **body, "metadata": metadata})
 
-    def _takes(self, body: Body | None) -> bool:
+    def _selects(self, body: Body | None) -> bool:
         return body is not None and all(matches(body) for matches in self._matches)
 
 
 def plural_of(path: str) -> tuple[str, str | None] | None:
-    """What the path of a list, and so of a watch, names, and in which namespace (None: in all)."""
+    """Return the resource and namespace (None for all) of a list or watch path, or None for any other path."""
     for plural, (prefix, _kind) in RESOURCES.items():
         if path == f"{prefix}/{plural}":
             return plural, None
@@ -227,7 +225,7 @@ def _body(namespace: str, name: str, raw: Mapping[str, Any], version: int) -> Bo
 
 
 def _same(one: Body | None, other: Body | None) -> bool:
-    """But for the version: a write that changes nothing makes none."""
+    """Compare two objects, ignoring resourceVersion: a write that changes nothing creates no new version."""
     if one is None or other is None:
         return False
     return {**one, "metadata": {**one["metadata"], "resourceVersion": ""}} == {

@@ -1,15 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A watch of a source, in an event loop of its own, and what it tells.
+"""Runs a source's watch in its own event loop, and records the changes and messages that it reports.
 
-    with watching({"strategy": "kubernetes", "config": {…}}) as heard:
-        heard.await_change()          # that it watches
+    with watching({"strategy": "kubernetes", "config": {…}}) as record:
+        record.await_change()          # the watch has started
         …
-        heard.await_change()          # something has changed since
-        heard.await_line("refused")   # and there was trouble
+        record.await_change()          # something has changed since
+        record.await_line("refused")   # the watch reported an error
 
-As a program it is the judge of a connection that dies without a word, for whom it needs a network of its own.
+Run as a program, inside a network namespace, it tests that a silently dead connection is detected.
 """
 
 from __future__ import annotations
@@ -36,12 +36,12 @@ from tests.harness.waiting import wait_until
 
 PODS = {"apiGroups": [""], "resources": ["pods"]}
 """A rule of a Role, without its verbs."""
-PATIENCE = 30
-"""Seconds for what comes at once where nothing else is going on."""
+WAIT_TIMEOUT = 30
+"""Seconds to wait for something that is immediate on an idle machine."""
 
 
-class Heard:
-    """``changes``: how often the source is said to have changed."""
+class WatchRecord:
+    """The record of a watch: ``changes`` counts the reported changes, and ``lines`` holds its messages."""
 
     def __init__(self) -> None:
         self.changes = 0
@@ -56,12 +56,12 @@ class Heard:
         self._changed.set()
 
     def await_change(self) -> None:
-        """One that was not awaited yet."""
+        """Wait for a change that has not been awaited yet."""
         self._wait_until(lambda: self.changes > self._seen, "a change")
         self._seen = self.changes
 
     def await_line(self, text: str) -> str:
-        """One that holds the text; it and those before it are not found again."""
+        """Wait for a message that contains ``text``, consume it and all earlier messages, and return it."""
 
         def among_them() -> bool:
             return any(text in line for line in self.lines)
@@ -72,50 +72,50 @@ class Heard:
         return line
 
     def await_change_at_once(self) -> None:
-        """As :meth:`await_change`, without the slack of asking now and then."""
+        """Like :meth:`await_change`, but without polling, so that latency can be measured."""
         self._changed.clear()
-        if self.changes == self._seen and not self._changed.wait(PATIENCE):
-            raise AssertionError(f"no change; told: {json.dumps(self.lines)}")
+        if self.changes == self._seen and not self._changed.wait(WAIT_TIMEOUT):
+            raise AssertionError(f"no change; messages: {json.dumps(self.lines)}")
         self._seen = self.changes
 
     def _wait_until(self, condition: Callable[[], bool], what: str) -> None:
         try:
-            wait_until(lambda: condition() or self.error is not None, PATIENCE, what)
+            wait_until(lambda: condition() or self.error is not None, WAIT_TIMEOUT, what)
             assert condition()
         except AssertionError as error:
-            raise AssertionError(f"{error}; told: {json.dumps(self.lines)}; ended with {self.error!r}") from self.error
+            raise AssertionError(
+                f"{error}; messages: {json.dumps(self.lines)}; ended with {self.error!r}"
+            ) from self.error
 
 
 @contextmanager
-def watching(params: Mapping[str, Any]) -> Iterator[Heard]:
-    """
-    :param params: ``strategy`` and ``config`` of a topology.
-    """
-    heard = Heard()
+def watching(params: Mapping[str, Any]) -> Iterator[WatchRecord]:
+    """Watch a source in a background thread. ``params`` has a topology's ``strategy`` and ``config``."""
+    record = WatchRecord()
     source = source_of({"topology": "t", **params})
     started = threading.Event()
 
     async def main() -> None:
         task = asyncio.current_task()
         assert task
-        heard.task = task
+        record.task = task
         started.set()
-        await watch(source, heard.changed, heard.lines.append)
+        await watch(source, record.changed, record.lines.append)
 
     def run() -> None:
         try:
             asyncio.run(main())
         except BaseException as error:
-            heard.error = error
+            record.error = error
 
     thread = threading.Thread(target=run, name="watching")
     thread.start()
     started.wait()
     try:
-        yield heard
+        yield record
     finally:
         with contextlib.suppress(RuntimeError):  # it has ended by itself
-            heard.task.get_loop().call_soon_threadsafe(heard.task.cancel)
+            record.task.get_loop().call_soon_threadsafe(record.task.cancel)
         thread.join()
 
 
@@ -127,17 +127,17 @@ def api_with_a_pod() -> Iterator[KubeDouble]:
 
 
 @contextmanager
-def opened(api: KubeDouble, **config: Any) -> Iterator[Heard]:
-    """A watch that has proved to be one."""
-    with watching(params_of(api, **config)) as heard:
-        heard.await_change()
-        wait_until(lambda: api.watches > 0, PATIENCE, "a watch")
-        time.sleep(2 * kubernetes_watch.SHORTEST)
-        yield heard
+def opened(api: KubeDouble, **config: Any) -> Iterator[WatchRecord]:
+    """Start a watch, and wait until its stream has been open long enough to count as healthy."""
+    with watching(params_of(api, **config)) as record:
+        record.await_change()
+        wait_until(lambda: api.watches > 0, WAIT_TIMEOUT, "a watch")
+        time.sleep(2 * kubernetes_watch.MIN_HEALTHY_SECONDS)
+        yield record
 
 
 def requests(api: KubeDouble) -> tuple[list[Request], list[Request]]:
-    """Lists and watches."""
+    """Return the double's list requests and its watch requests, separately."""
     lists = [request for request in api.requests if not request.is_watch]
     return lists, [request for request in api.requests if request.is_watch]
 
@@ -150,19 +150,19 @@ def params_of(api: KubeApi, **config: Any) -> dict[str, Any]:
 
 
 def _main() -> None:
-    """The loopback of this network goes down under an open stream, and up again."""
+    """Take the namespace's loopback interface down during a watch and up again, and print the watch's messages."""
     from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import abortable_connection
 
     abortable_connection.KEEPALIVE.update(TCP_KEEPIDLE=1, TCP_KEEPINTVL=1, TCP_KEEPCNT=2)
     json.load(sys.stdin)
     _loopback("up")
-    with kube_api() as api, watching(params_of(api, timeout=2)) as heard:
-        heard.await_change()
+    with kube_api() as api, watching(params_of(api, timeout=2)) as record:
+        record.await_change()
         _loopback("down")
-        lost = heard.await_line("trying again")
+        lost = record.await_line("trying again")
         _loopback("up")
-        back = heard.await_line("works again")
-        heard.await_change()
+        back = record.await_line("works again")
+        record.await_change()
         json.dump({"lost": lost, "back": back}, sys.stdout)
 
 

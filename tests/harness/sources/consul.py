@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The health endpoint of Consul's HTTP API, since Debian 12 has no Consul.
+"""A fake of Consul's HTTP health endpoint, because Debian 12 has no Consul package.
 
 with consul("chat", ["127.0.8.1", "127.0.8.2"]) as agent:
     agent.url                                             # "http://127.0.0.1:40085"

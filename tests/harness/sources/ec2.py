@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The EC2 API as moto has it, in a process of its own, and what ``amazon.aws`` needs to ask it.
+"""Runs moto's fake EC2 API in a separate process, and provides the environment that ``amazon.aws`` needs.
 
 with ec2() as cloud:
     one = cloud.run("127.20.3.1", cluster="chat")         # an instance with this private address and these tags
@@ -57,9 +57,7 @@ class Ec2:
         wait_until(self._answers, 60, "moto's server")
 
     def run(self, address: str, **tags: str) -> str:
-        """
-        :returns: the instance's id.
-        """
+        """Launch an instance with this private address and these tags, and return its ID."""
         answer = self._do(
             "RunInstances",
             ImageId=_IMAGE,
@@ -88,7 +86,7 @@ class Ec2:
         return self._subnets[network]
 
     def _do(self, action: str, **parameters: object) -> str:
-        """One request of EC2's query API; moto reads from the signature whom it is for, and doesn't check it."""
+        """Send one EC2 query API request. moto reads the service and region from the unverified signature."""
         form = urllib.parse.urlencode({"Action": action, "Version": "2016-11-15", **parameters}).encode()
         signature = (
             f"AWS4-HMAC-SHA256 Credential=tests/20260101/{REGION}/ec2/aws4_request, SignedHeaders=host, Signature=0"

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real nodes that send libcluster's heartbeat, and hosts on one network segment that hear each other's multicasts.
+"""Makes real nodes send libcluster heartbeats, and builds a multicast network segment from network namespaces.
 
 with heartbeats(node, port, secret="…"):      # on loopback
     ...
 with lan(3) as net:                           # hosts 10.65.0.1 … 10.65.0.3 on a bridge
-    with members(net.hosts[1:]) as nodes:     # app@10.65.0.2 …, each alone
+    with members(net.hosts[1:]) as nodes:     # app@10.65.0.2 …, not connected
         net.hosts[0].run("discover", {…})     # the strategy, or the whole round, run on that host
 """
 
@@ -39,11 +39,11 @@ GROUP = "233.252.1.32"
 PORT = 45892
 LOOPBACK = "127.0.0.1"
 
-# What OTP 21 to 25 and OTP 26 and later write of themselves.
+# The default atom encodings of OTP 21 to 25, and of OTP 26 and later.
 LATIN_1_ATOMS, UTF_8_ATOMS = "[{minor_version, 1}]", "[{minor_version, 2}]"
 
-# The socket, the packet and the encryption are those of libcluster 3.5's lib/strategy/gossip.ex, but that it sends
-# every 1 to 5000 ms and takes what comes in.
+# The socket options, packet and encryption match libcluster 3.5's lib/strategy/gossip.ex. Unlike this sender,
+# libcluster sends every 1 to 5000 ms and also receives.
 _SENDER = """
     {{ok, Socket}} = gen_udp:open({port}, [
         binary, {{active, false}}, {{ip, {{0, 0, 0, 0}}}}, {{reuseaddr, true}}, {{broadcast, true}}
@@ -82,12 +82,12 @@ def heartbeats(
     name: str = "node()",
     every: int = 20,
 ) -> Iterator[None]:
-    """The node sends its heartbeat.
+    """Make the node send heartbeats for the duration of the context.
 
-    :param interface: on which, None for the system's choice.
+    :param interface: the address of the interface to send on; None for the default.
     :param atoms: the options of ``term_to_binary``.
-    :param name: an expression, for a name that is not its own.
-    :param every: milliseconds.
+    :param name: an Erlang expression for the name to announce.
+    :param every: the interval in milliseconds.
     """
     options = [f"{{multicast_if, {_tuple(interface)}}}"] if interface else []
     options += ["{multicast_ttl, 1}", "{multicast_loop, true}"]
@@ -132,16 +132,14 @@ class Host(Namespace):
         self.ip(4, "link set lo up", "link set eth0 up", f"address add {self.address}/24 brd + dev eth0")
 
     def add_route(self) -> None:
-        """To everywhere, and so to the groups."""
+        """Add a default route, which also covers multicast groups."""
         self.ip(4, "route add default dev eth0")
 
     def remove_route(self) -> None:
         self.ip(4, "route del default dev eth0")
 
     def run(self, what: str, params: Mapping[str, Any]) -> dict[str, Any]:
-        """
-        :param what: ``discover`` or ``converge``, of the topology in ``params``.
-        """
+        """Run ``discover`` or ``converge`` (``what``) on this host for the topology in ``params``."""
         with tempfile.TemporaryDirectory(prefix="controller-") as home:
             order = {"topology": "chat", "strategy": "gossip", **params}
             return self.python(["-m", "tests.harness.sources.gossip", what], order, Path(home), timeout=60)
@@ -170,7 +168,7 @@ def lan(size: int) -> Iterator[Lan]:
 
 @contextmanager
 def members(hosts: Sequence[Host], port: int = 9100) -> Iterator[list[Beam]]:
-    """A node on each host, alone, on one fixed port and without epmd."""
+    """Start an unconnected node on each host, on a fixed port and without epmd."""
 
     def start(home: Path) -> Iterator[Beam]:
         return (Beam(f"{BASENAME}@{host.address}", host.address, home, port=port, prefix=host.prefix) for host in hosts)
@@ -188,9 +186,9 @@ def flood(
     host: Host | None = None,
     valid: bool = False,
 ) -> Iterator[None]:
-    """Somebody sends hostile packets as fast as it goes.
+    """Send invalid packets as fast as possible for the duration of the context.
 
-    :param valid: heartbeats instead, of ever the same node.
+    :param valid: send valid heartbeats of one fake node instead.
     """
     process = subprocess.Popen(
         [*(host.prefix if host else []), sys.executable, "-m", "tests.harness.sources.gossip", "flood"],
@@ -204,7 +202,7 @@ def flood(
         pipe(process.stdin).flush()
         assert pipe(process.stdout).readline() == b"flooding\n"
         yield
-        assert process.poll() is None, "it went on until the end"
+        assert process.poll() is None, "the flood stopped early"
     finally:
         process.kill()
         process.communicate()
@@ -223,7 +221,7 @@ def is_open(port: int, address: str = GROUP) -> bool:
 
 
 def listing(params: Mapping[str, Any]) -> dict[str, Any]:
-    """What the strategy says, or the error, as plain data."""
+    """Run a discovery, and return its result or its error as plain data."""
     try:
         found = discover(source_of(params))
     except ClusterError as error:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real PostgreSQL server with a directory and a port of its own, and ``psql`` to speak to it.
+"""Runs a real PostgreSQL server with its own directory and port, and executes SQL with ``psql``.
 
 with postgres() as database:
     database.environment                                  # PGHOST, PGPORT, … for psql
@@ -31,7 +31,7 @@ _USER = "tests"
 class Postgres:
     def __init__(self, directory: Path) -> None:
         self._programs = _programs()
-        self._prefix = _as_somebody_else(directory)
+        self._prefix = _unprivileged_prefix(directory)
         self._data = directory / "data"
         self._process: subprocess.Popen[bytes] | None = None
         self.port = free_port(_ADDRESS)
@@ -56,14 +56,14 @@ class Postgres:
         wait_until(lambda: self._psql("SELECT 1").returncode == 0, 60, "PostgreSQL")
 
     def stop(self) -> None:
-        """At once, whoever is connected."""
+        """Shut the server down at once, disconnecting all clients."""
         if self._process is not None:
             self._process.send_signal(signal.SIGINT)
             self._process.wait(30)
             self._process = None
 
     def psql(self, command: str) -> None:
-        """:raises AssertionError: it failed."""
+        """Execute SQL; raise AssertionError if it fails."""
         done = self._psql(command)
         assert done.returncode == 0, done.stderr
 
@@ -84,15 +84,15 @@ class Postgres:
 
 
 def _programs() -> Path:
-    """Debian keeps the server's programs of each version beside each other, and none of them on the path."""
+    """Find the newest PostgreSQL server's directory. Debian installs versions side by side, outside PATH."""
     versions = sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"), key=lambda path: int(path.parts[-3]))
     if not versions:
         raise RuntimeError("there is no PostgreSQL server: scripts/setup test installs it")
     return versions[-1].parent
 
 
-def _as_somebody_else(directory: Path) -> list[str]:
-    """The server refuses to be root."""
+def _unprivileged_prefix(directory: Path) -> list[str]:
+    """Return a command prefix that drops root, because PostgreSQL refuses to run as root."""
     if os.geteuid() != 0:
         return ["setpriv"]
     nobody = pwd.getpwnam("nobody")

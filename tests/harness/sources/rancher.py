@@ -1,16 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rancher 1.6's metadata service, since no package has it: one service, and who asks is one of its containers.
+"""A fake of Rancher 1.6's metadata service, which is not packaged. The caller belongs to its only service.
 
     with rancher_metadata(["127.0.8.1", "127.0.8.2"]) as metadata:
         metadata.config                                       # {"host": "http://127.0.0.1:40080"}
-        metadata.containers[0]["state"] = "stopped"           # what it answers from now on
-        metadata.knows_asker = False                          # whoever asks is in no container of a service
+        metadata.containers[0]["state"] = "stopped"           # changes later responses
+        metadata.knows_caller = False                          # the caller is not a managed container
         metadata.fault = status(500)                          # see tests.harness.http_service
 
-It answers as the real one does: JSON only to those who accept it, always as text/plain, and errors as an object with
-code, message and type.
+Like the real service, it sends JSON only if the client accepts it, always as text/plain, and returns errors as an
+object with code, message and type.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Metadata(HttpService):
         super().__init__()
         self.config = {"host": self.url}
         self.containers = [container(number, address) for number, address in enumerate(addresses, 1)]
-        self.knows_asker = True
+        self.knows_caller = True
 
     def respond(self, handler: Handler) -> None:
         value = self._look_up(handler.path)
@@ -40,7 +40,7 @@ class Metadata(HttpService):
             handler.answer(200, (json.dumps(value) if wants_json else "".join(f"{key}\n" for key in value)).encode())
 
     def _look_up(self, path: str) -> Any:
-        if path != "/latest/self/service" or not self.knows_asker:
+        if path != "/latest/self/service" or not self.knows_caller:
             return None
         return {
             "name": "app",
@@ -49,7 +49,7 @@ class Metadata(HttpService):
             "scale": len(self.containers),
             "token": "not for anybody's eyes",
             "metadata": {},
-            # As the real one has a list without entries
+            # The real service returns null for an empty list.
             "containers": self.containers or None,
         }
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ways to an API server and their errors. Against the double: each needs its own server, token or certificate."""
+"""Connecting and authenticating to an API server. Uses the double: each test needs its own server or credentials."""
 
 from __future__ import annotations
 
@@ -18,31 +18,40 @@ import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import MissingLibraryError
 
 from tests.harness.certificates import CertificateAuthority
-from tests.harness.kubernetes.asking import SECRET, ask, change, failed, namespaces, refused
+from tests.harness.kubernetes.access import (
+    SECRET,
+    discover_pods,
+    edit_kubeconfig,
+    failure_reason,
+    namespaces,
+    option_error,
+)
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 
 pytestmark = pytest.mark.double("each test has a server, a token or a certificate of its own")
 
 
-def test_host_and_token(api: KubeDouble) -> None:
-    assert namespaces(ask(**api.auth)) == {"default"}
-    assert namespaces(ask(**{**api.auth, "api_key": f" {api.token}\n"})) == {"default"}
+def test_host_and_token_authenticate(api: KubeDouble) -> None:
+    assert namespaces(discover_pods(**api.auth)) == {"default"}
+    assert namespaces(discover_pods(**{**api.auth, "api_key": f" {api.token}\n"})) == {"default"}
 
 
-def test_a_kubeconfig_and_its_contexts_namespace(api: KubeDouble, tmp_path: Path) -> None:
-    assert namespaces(ask(kubeconfig=api.kubeconfig(tmp_path / "a"))) == {"default"}
+def test_namespace_defaults_to_the_kubeconfig_context(api: KubeDouble, tmp_path: Path) -> None:
+    assert namespaces(discover_pods(kubeconfig=api.kubeconfig(tmp_path / "a"))) == {"default"}
     path = api.kubeconfig(tmp_path / "b", namespace="team")
-    assert namespaces(ask(kubeconfig=path, context="tests")) == {"team"}
-    assert namespaces(ask(kubeconfig=path, namespace="prod")) == {"prod"}
+    assert namespaces(discover_pods(kubeconfig=path, context="tests")) == {"team"}
+    assert namespaces(discover_pods(kubeconfig=path, namespace="prod")) == {"prod"}
 
 
-def test_default_kubeconfigs(api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_default_kubeconfig_and_kubeconfig_variable_are_used(
+    api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     (tmp_path / ".kube").mkdir()
     api.kubeconfig(tmp_path / ".kube" / "config", namespace="prod")
-    assert namespaces(ask()) == {"prod"}
-    assert namespaces(ask(context="tests")) == {"prod"}
+    assert namespaces(discover_pods()) == {"prod"}
+    assert namespaces(discover_pods(context="tests")) == {"prod"}
     monkeypatch.setenv("KUBECONFIG", api.kubeconfig(tmp_path / "b", namespace="team"))
-    assert namespaces(ask()) == {"team"}
+    assert namespaces(discover_pods()) == {"team"}
 
 
 @pytest.fixture
@@ -58,28 +67,30 @@ def account(api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     return account
 
 
-def test_in_a_pod(account: Path) -> None:
+def test_service_account_is_used_in_a_pod(account: Path) -> None:
     assert account.is_dir()
-    assert namespaces(ask()) == {"team"}
+    assert namespaces(discover_pods()) == {"team"}
 
 
 @pytest.mark.parametrize("file", ["ca.crt", "token", "namespace"])
-def test_in_a_pod_whose_account_is_not_whole(account: Path, file: str) -> None:
-    told = "config.kubeconfig: none is given, and the pod's service account: "
+def test_incomplete_service_account_is_reported(account: Path, file: str) -> None:
+    error_text = "config.kubeconfig: is not set, and the pod's service account is unusable: "
     (account / file).write_text(" \n")
-    assert f"{told}{account / file} is empty" in refused()
+    assert f"{error_text}{account / file} is empty" in option_error()
     (account / file).write_bytes(b"\xff")
-    assert f"{told}{account / file} can't be read: it is not text" in refused()
-    if file != "token":  # without one it is no pod
+    assert f"{error_text}{account / file} can't be read: it is not text" in option_error()
+    if file != "token":  # without a token file, this is not recognized as a pod
         (account / file).unlink()
-        assert f"{told}{account / file} can't be read: No such file" in refused()
+        assert f"{error_text}{account / file} can't be read: No such file" in option_error()
 
 
 @pytest.mark.parametrize("variable", ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT"])
-def test_in_a_pod_that_is_not_told_where(account: Path, variable: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_service_host_variable_is_reported(
+    account: Path, variable: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     assert account.is_dir()
     monkeypatch.delenv(variable)
-    assert "KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set" in refused()
+    assert "KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set" in option_error()
 
 
 @pytest.fixture
@@ -89,15 +100,17 @@ def without_the_client(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("without_the_client")
-def test_neither_a_token_nor_a_pod_needs_the_kubernetes_client(api: KubeDouble, account: Path) -> None:
+def test_token_and_service_account_work_without_the_kubernetes_client(api: KubeDouble, account: Path) -> None:
     assert account.is_dir()
-    assert namespaces(ask(**api.auth)) == {"default"}
-    assert namespaces(ask()) == {"team"}
+    assert namespaces(discover_pods(**api.auth)) == {"default"}
+    assert namespaces(discover_pods()) == {"team"}
 
 
 @pytest.mark.usefixtures("without_the_client")
 @pytest.mark.parametrize("is_inside", [False, True], ids=["an authority in a file", "inside"])
-def test_nor_does_a_kubeconfig_with_a_token(api: KubeDouble, tmp_path: Path, is_inside: bool) -> None:
+def test_kubeconfig_with_a_token_works_without_the_kubernetes_client(
+    api: KubeDouble, tmp_path: Path, is_inside: bool
+) -> None:
     def trusting(authority: Path) -> str:
         path = Path(api.kubeconfig(tmp_path / "config"))
         content = yaml.safe_load(path.read_text())
@@ -108,23 +121,27 @@ def test_nor_does_a_kubeconfig_with_a_token(api: KubeDouble, tmp_path: Path, is_
         return str(path)
 
     other = CertificateAuthority(tmp_path).certificate
-    assert namespaces(ask(kubeconfig=trusting(api.ca_cert))) == {"default"}
-    assert "TLS with" in failed(kubeconfig=trusting(other))
-    assert "TLS with" in failed(kubeconfig=trusting(api.ca_cert), ca_cert=str(other))
+    assert namespaces(discover_pods(kubeconfig=trusting(api.ca_cert))) == {"default"}
+    assert "TLS with" in failure_reason(kubeconfig=trusting(other))
+    assert "TLS with" in failure_reason(kubeconfig=trusting(api.ca_cert), ca_cert=str(other))
 
 
 @pytest.mark.usefixtures("without_the_client")
-def test_any_other_and_a_proxy_need_it(api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_basic_auth_and_proxies_need_the_kubernetes_client(
+    api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with pytest.raises(MissingLibraryError, match="kubernetes"):
-        ask(kubeconfig=api.kubeconfig(tmp_path / "config", user={"username": "jane", "password": "of-the-tests"}))
+        discover_pods(
+            kubeconfig=api.kubeconfig(tmp_path / "config", user={"username": "jane", "password": "of-the-tests"})
+        )
     monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:1")
     with pytest.raises(MissingLibraryError, match="kubernetes"):
-        ask(kubeconfig=api.kubeconfig(tmp_path / "config"))
+        discover_pods(kubeconfig=api.kubeconfig(tmp_path / "config"))
     with pytest.raises(MissingLibraryError, match="kubernetes"):
-        ask(**api.auth)
+        discover_pods(**api.auth)
 
 
-def test_a_proxy_of_the_environment_and_for_whom_it_is_not(
+def test_proxy_variable_is_used_unless_no_proxy_exempts_the_host(
     api: KubeDouble, account: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert account.is_dir()
@@ -132,36 +149,36 @@ def test_a_proxy_of_the_environment_and_for_whom_it_is_not(
         port = free.getsockname()[1]
     monkeypatch.setenv("HTTPS_PROXY", f"http://127.0.0.1:{port}")
     for auth in (api.auth, {}):
-        assert "Connection refused; check HTTPS_PROXY and NO_PROXY" in failed(**auth)
+        assert "Connection refused; check HTTPS_PROXY and NO_PROXY" in failure_reason(**auth)
     assert api.requests == []
     monkeypatch.setenv("NO_PROXY", "10.0.0.0/8,127.0.0.0/8")
-    assert namespaces(ask(**api.auth)) == {"default"}
-    assert namespaces(ask()) == {"team"}
+    assert namespaces(discover_pods(**api.auth)) == {"default"}
+    assert namespaces(discover_pods()) == {"team"}
 
 
 @pytest.mark.filterwarnings("ignore:Unverified HTTPS")
-def test_variables_of_kubernetes_core(api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_k8s_auth_variables_are_honoured(api: KubeDouble, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("K8S_AUTH_HOST", api.url)
     monkeypatch.setenv("K8S_AUTH_API_KEY", api.token)
     monkeypatch.setenv("K8S_AUTH_VERIFY_SSL", "no")
-    assert namespaces(ask()) == {"default"}
+    assert namespaces(discover_pods()) == {"default"}
     monkeypatch.delenv("K8S_AUTH_VERIFY_SSL")
-    assert "config.ca_cert" in failed()
+    assert "config.ca_cert" in failure_reason()
     monkeypatch.setenv("K8S_AUTH_SSL_CA_CERT", str(api.ca_cert))
-    assert namespaces(ask()) == {"default"}
-    # A topology with a kubeconfig of its own is never sent to the variables' server.
+    assert namespaces(discover_pods()) == {"default"}
+    # A topology with its own kubeconfig ignores the server in the variables.
     with kube_api() as another:
         another.add_pod("chat-0", "10.9.0.1", namespace="elsewhere")
         path = another.kubeconfig(tmp_path / "another", namespace="elsewhere")
-        assert namespaces(ask(kubeconfig=path)) == {"elsewhere"}
+        assert namespaces(discover_pods(kubeconfig=path)) == {"elsewhere"}
     monkeypatch.delenv("K8S_AUTH_HOST")
     monkeypatch.delenv("K8S_AUTH_API_KEY")
     monkeypatch.setenv("K8S_AUTH_KUBECONFIG", api.kubeconfig(tmp_path / "config", namespace="team"))
-    assert namespaces(ask(context="tests")) == {"team"}
+    assert namespaces(discover_pods(context="tests")) == {"team"}
 
 
-def test_nothing_says_where(tmp_path: Path) -> None:
-    assert "config.kubeconfig: the address of the API server is unknown" in refused()
+def test_missing_api_server_address_is_reported(tmp_path: Path) -> None:
+    assert "config.kubeconfig: the address of the API server is unknown" in option_error()
 
 
 def test_the_process_wide_default_of_the_client_is_neither_used_nor_changed(api: KubeDouble, tmp_path: Path) -> None:
@@ -171,55 +188,55 @@ def test_the_process_wide_default_of_the_client_is_neither_used_nor_changed(api:
     theirs.api_key = {"authorization": f"Bearer {SECRET}"}
     Configuration.set_default(theirs)
     try:
-        assert "401" in failed(host=api.url, ca_cert=str(api.ca_cert))
-        by_the_client = change(api.kubeconfig(tmp_path / "config"), "cluster", tls_server_name="localhost")
-        assert namespaces(ask(kubeconfig=by_the_client)) == {"default"}
+        assert "401" in failure_reason(host=api.url, ca_cert=str(api.ca_cert))
+        by_the_client = edit_kubeconfig(api.kubeconfig(tmp_path / "config"), "cluster", tls_server_name="localhost")
+        assert namespaces(discover_pods(kubeconfig=by_the_client)) == {"default"}
         default = Configuration.get_default_copy()
         assert (default.host, default.api_key) == (theirs.host, theirs.api_key)
     finally:
         Configuration.set_default(None)
 
 
-def test_a_wrong_token(api: KubeDouble) -> None:
-    reason = failed(**{**api.auth, "api_key": SECRET})
+def test_wrong_or_missing_token_is_reported(api: KubeDouble) -> None:
+    reason = failure_reason(**{**api.auth, "api_key": SECRET})
     assert "401: Unauthorized; the token (config.api_key" in reason
-    told = "401: Unauthorized; no credentials were sent: give config.api_key, or a kubeconfig with a user"
-    assert told in failed(host=api.url, ca_cert=str(api.ca_cert))
+    error_text = "401: Unauthorized; no credentials were sent: set config.api_key, or use a kubeconfig with a user"
+    assert error_text in failure_reason(host=api.url, ca_cert=str(api.ca_cert))
 
 
 @pytest.mark.parametrize("token", [f"{SECRET}\nX-Other: 1", f"{SECRET}\u00e9"])
-def test_a_token_that_cannot_be_sent(api: KubeDouble, token: str) -> None:
-    assert "config.api_key: the token (not shown)" in refused(**{**api.auth, "api_key": token})
+def test_token_with_invalid_characters_is_rejected(api: KubeDouble, token: str) -> None:
+    assert "config.api_key: the token (not shown)" in option_error(**{**api.auth, "api_key": token})
 
 
-def test_a_ca_that_did_not_sign(api: KubeDouble, tmp_path: Path) -> None:
+def test_wrong_ca_fails_before_any_request(api: KubeDouble, tmp_path: Path) -> None:
     other = CertificateAuthority(tmp_path)
-    reason = failed(**{**api.auth, "ca_cert": str(other.certificate)})
+    reason = failure_reason(**{**api.auth, "ca_cert": str(other.certificate)})
     assert "TLS with https://127.0.0.1" in reason
     assert "CERTIFICATE_VERIFY_FAILED" in reason
     assert "check config.ca_cert" in reason
     assert api.requests == []
 
 
-def test_a_ca_that_is_none(api: KubeDouble, tmp_path: Path) -> None:
+def test_invalid_or_missing_ca_file_is_reported(api: KubeDouble, tmp_path: Path) -> None:
     junk = tmp_path / "ca.crt"
     junk.write_text("junk")
-    assert "check config.ca_cert" in failed(**{**api.auth, "ca_cert": str(junk)})
+    assert "check config.ca_cert" in failure_reason(**{**api.auth, "ca_cert": str(junk)})
     gone = str(tmp_path / "gone")
-    assert f"config.ca_cert: {gone!r} can't be read: No such file" in refused(**{**api.auth, "ca_cert": gone})
+    assert f"config.ca_cert: {gone!r} can't be read: No such file" in option_error(**{**api.auth, "ca_cert": gone})
 
 
-def test_tls_is_verified_unless_told_otherwise(api: KubeDouble) -> None:
+def test_tls_is_verified_by_default(api: KubeDouble) -> None:
     auth = {"host": api.url, "api_key": api.token}
-    assert "CERTIFICATE_VERIFY_FAILED" in failed(**auth)
+    assert "CERTIFICATE_VERIFY_FAILED" in failure_reason(**auth)
     with pytest.warns(Warning, match="Unverified HTTPS"):
-        assert ask(**auth, validate_certs=False).status == "complete"
+        assert discover_pods(**auth, validate_certs=False).status == "complete"
 
 
-def test_an_api_server_on_ipv6() -> None:
+def test_api_server_is_reached_over_ipv6() -> None:
     with kube_api("::1") as api:
         api.add_pod("chat-0", "fd00:10::1")
-        assert ask(**api.auth, namespace=api.namespace).names == {"chat@fd00:10::1"}
+        assert discover_pods(**api.auth, namespace=api.namespace).names == {"chat@fd00:10::1"}
 
 
 @pytest.mark.parametrize(
@@ -231,8 +248,8 @@ def test_an_api_server_on_ipv6() -> None:
         (f"https://admin:{SECRET}@10.0.0.1", "contains credentials (not shown)"),
     ],
 )
-def test_a_bad_host(host: str, problem: str) -> None:
-    assert f"config.host: {problem}" in refused(host=host, api_key="x")
+def test_invalid_host_is_rejected(host: str, problem: str) -> None:
+    assert f"config.host: {problem}" in option_error(host=host, api_key="x")
 
 
 @pytest.mark.parametrize(
@@ -260,23 +277,23 @@ def test_a_bad_host(host: str, problem: str) -> None:
         ),
     ],
 )
-def test_a_bad_kubeconfig(content: str | None, problem: str, tmp_path: Path) -> None:
+def test_invalid_kubeconfig_is_rejected(content: str | None, problem: str, tmp_path: Path) -> None:
     path = tmp_path / "config"
     if content is not None:
         path.write_text(content)
-    text = refused(kubeconfig=str(path))
+    text = option_error(kubeconfig=str(path))
     assert text.startswith("config.")
     assert repr(str(path)) in text
     assert problem in text
 
 
-def test_an_unreadable_kubeconfig(tmp_path: Path) -> None:
-    assert "can't be read: Is a directory" in refused(kubeconfig=str(tmp_path))
+def test_unreadable_kubeconfig_is_reported(tmp_path: Path) -> None:
+    assert "can't be read: Is a directory" in option_error(kubeconfig=str(tmp_path))
 
 
-def test_an_unknown_context(api: KubeDouble, tmp_path: Path) -> None:
+def test_unknown_context_is_rejected(api: KubeDouble, tmp_path: Path) -> None:
     path = api.kubeconfig(tmp_path / "config")
-    text = refused(kubeconfig=path, context="moon")
+    text = option_error(kubeconfig=path, context="moon")
     assert text == f"config.context: 'moon' is not in kubeconfig {path!r} (its contexts: tests)"
 
 
@@ -287,24 +304,22 @@ def plugin(tmp_path: Path, code: str) -> dict[str, Any]:
     return {"exec": {**command, "interactiveMode": "Never"}}
 
 
-def test_a_credential_plugin(api: KubeDouble, tmp_path: Path) -> None:
+def test_token_from_a_credential_plugin_authenticates(api: KubeDouble, tmp_path: Path) -> None:
     answer = {
         "apiVersion": "client.authentication.k8s.io/v1",
         "kind": "ExecCredential",
         "status": {"token": api.token},
     }
     user = plugin(tmp_path, f"print({json.dumps(answer)!r})")
-    assert namespaces(ask(kubeconfig=api.kubeconfig(tmp_path / "config", user=user))) == {"default"}
+    assert namespaces(discover_pods(kubeconfig=api.kubeconfig(tmp_path / "config", user=user))) == {"default"}
 
 
-def test_a_credential_plugin_that_fails(api: KubeDouble, tmp_path: Path) -> None:
-    """K9"""
+def test_failing_credential_plugin_is_reported_with_secrets_masked(api: KubeDouble, tmp_path: Path) -> None:
     user = plugin(tmp_path, f"import sys; print('{SECRET}'); sys.exit('the session is over, token={SECRET}')")
     path = api.kubeconfig(tmp_path / "config", user=user)
-    assert failed(kubeconfig=path) == (
-        f"the credential plugin of user 'tests' in kubeconfig {path!r}: {sys.executable!r} ended with exit code 1: the "
-        "session is over, token=********"
-    )
+    reason = failure_reason(kubeconfig=path)
+    assert f"user 'tests' in kubeconfig {path!r}: {sys.executable!r}" in reason
+    assert reason.endswith("code 1: the session is over, token=********")
     assert api.requests == []
 
 
@@ -318,8 +333,8 @@ def test_a_credential_plugin_that_fails(api: KubeDouble, tmp_path: Path) -> None
         ("cluster_domain", "bad domain"),
     ],
 )
-def test_a_name_that_kubernetes_would_not_take(api: KubeDouble, option: str, value: Any) -> None:
-    text = refused(**api.auth, **{option: value})
+def test_invalid_kubernetes_name_is_rejected_before_any_request(api: KubeDouble, option: str, value: Any) -> None:
+    text = option_error(**api.auth, **{option: value})
     assert f"config.{option}: " in text
     assert repr(value[-1] if isinstance(value, list) else value) in text
     assert api.requests == []

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who signs in and who is refused, for lists, watches and port-forwards alike.
+"""Impersonation and rejected credentials, for lists, watches and port-forwards.
 
-Against the double; what a real API server says in its place was seen on 1.36.
+Uses the double, whose responses were observed on a real 1.36 API server.
 """
 
 from __future__ import annotations
@@ -21,15 +21,22 @@ import yaml
 from aiohttp import web
 
 from tests.harness.certificates import CertificateAuthority
-from tests.harness.kubernetes.asking import SECRET, WAYS, Way, change, failed, refused
+from tests.harness.kubernetes.access import (
+    ACCESS_METHODS,
+    SECRET,
+    AccessMethod,
+    edit_kubeconfig,
+    failure_reason,
+    option_error,
+)
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 
 pytestmark = pytest.mark.double("each test has tokens and rights of its own")
 
 
 @contextlib.contextmanager
-def demanding(authority: CertificateAuthority) -> Iterator[str]:
-    """A server that takes no connection without a valid certificate of a client."""
+def server_requiring_client_certificate(authority: CertificateAuthority) -> Iterator[str]:
+    """Run a TLS server that rejects connections without a valid client certificate, and yield its URL."""
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=str(authority.certificate))
     context.load_cert_chain(authority.issue("127.0.0.1"))
     context.verify_mode = ssl.CERT_REQUIRED
@@ -45,7 +52,7 @@ def demanding(authority: CertificateAuthority) -> Iterator[str]:
                 with contextlib.suppress(ConnectionError), secure:
                     with contextlib.suppress(ssl.SSLError):
                         secure.do_handshake()
-                    # Whoever closes with something unread takes back what was said.
+                    # Closing with unread data sends a reset, which would discard the TLS alert.
                     socket.socket.shutdown(secure, socket.SHUT_WR)
                     while os.read(secure.fileno(), 4096):
                         pass
@@ -60,15 +67,15 @@ def demanding(authority: CertificateAuthority) -> Iterator[str]:
 
 
 class TestImpersonation:
-    """K15"""
-
     @pytest.fixture
-    def acting(self, api: KubeDouble, tmp_path: Path) -> str:
+    def impersonating_kubeconfig(self, api: KubeDouble, tmp_path: Path) -> str:
         path = api.kubeconfig(tmp_path / "config", user={"token": api.token, "as": "jane", "as-groups": ["one", "two"]})
-        return change(path, "user", as_uid="7", as_user_extra={"acme.com/project": ["a", "b"]})
+        return edit_kubeconfig(path, "user", as_uid="7", as_user_extra={"acme.com/project": ["a", "b"]})
 
-    @pytest.mark.parametrize("way", WAYS)
-    def test_each_request_says_so(self, api: KubeDouble, acting: str, way: Way) -> None:
+    @pytest.mark.parametrize("access", ACCESS_METHODS)
+    def test_every_request_has_the_impersonation_headers(
+        self, api: KubeDouble, impersonating_kubeconfig: str, access: AccessMethod
+    ) -> None:
         seen: list[list[tuple[str, str]]] = []
 
         async def note(request: web.BaseRequest) -> None:
@@ -76,7 +83,7 @@ class TestImpersonation:
             seen.append([header for header in headers if header[0].startswith("impersonate-")])
 
         api.serve(note)
-        assert way(kubeconfig=acting, namespace="prod") == ""
+        assert access(kubeconfig=impersonating_kubeconfig, namespace="prod") == ""
         expected = [
             ("impersonate-user", "jane"),
             ("impersonate-uid", "7"),
@@ -88,29 +95,31 @@ class TestImpersonation:
         assert seen
         assert all(headers == expected for headers in seen)
 
-    @pytest.mark.parametrize("way", WAYS)
-    def test_one_that_may_not(self, api: KubeDouble, acting: str, way: Way) -> None:
+    @pytest.mark.parametrize("access", ACCESS_METHODS)
+    def test_missing_impersonate_permission_is_reported(
+        self, api: KubeDouble, impersonating_kubeconfig: str, access: AccessMethod
+    ) -> None:
         message = 'users "jane" is forbidden: User "me" cannot impersonate resource "users" in API group "" at the'
         api.fail(403, message)
-        assert "for which the verb 'impersonate' on that must be allowed" in way(kubeconfig=acting, namespace="prod")
+        assert "the verb 'impersonate'" in access(kubeconfig=impersonating_kubeconfig, namespace="prod")
 
-    def test_what_cannot_be_sent_is_refused(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_invalid_impersonation_is_rejected_before_any_request(self, api: KubeDouble, tmp_path: Path) -> None:
         path = api.kubeconfig(tmp_path / "config", user={"token": api.token, "as-groups": ["admins"]})
-        assert f"config.kubeconfig: {path!r} is not a kubeconfig: user 'tests' in" in refused(kubeconfig=path)
+        assert f"config.kubeconfig: {path!r} is not a kubeconfig: user 'tests' in" in option_error(kubeconfig=path)
         assert api.requests == []
 
 
-class TestWhoIsRefused:
-    """K14"""
-
-    @pytest.mark.parametrize("way", WAYS)
-    def test_an_expired_client_certificate(self, api: KubeDouble, tmp_path: Path, way: Way) -> None:
+class TestRejectedCredentials:
+    @pytest.mark.parametrize("access", ACCESS_METHODS)
+    def test_expired_client_certificate_is_reported(
+        self, api: KubeDouble, tmp_path: Path, access: AccessMethod
+    ) -> None:
         certificate = str(api.authority.issue("jane", expired=True))
         user = {"client-certificate": certificate, "client-key": certificate}
-        told = way(kubeconfig=api.kubeconfig(tmp_path / "config", user=user), namespace="prod")
-        assert "401: Unauthorized; the client certificate of 'CN=jane' ended on 20" in told
-        assert "UTC: renew it" in told
-        assert "token" not in told
+        error_text = access(kubeconfig=api.kubeconfig(tmp_path / "config", user=user), namespace="prod")
+        assert "401: Unauthorized; the client certificate of 'CN=jane' expired on 20" in error_text
+        assert "UTC: renew" in error_text
+        assert "token" not in error_text
 
     @pytest.mark.parametrize(
         ("user", "problem"),
@@ -123,45 +132,45 @@ class TestWhoIsRefused:
             ),
         ],
     )
-    def test_what_was_sent_is_blamed(
+    def test_error_names_the_credentials_that_were_sent(
         self, api: KubeDouble, tmp_path: Path, user: Mapping[str, str], problem: str
     ) -> None:
-        path = change(api.kubeconfig(tmp_path / "config"), "user")
+        path = edit_kubeconfig(api.kubeconfig(tmp_path / "config"), "user")
         content = yaml.safe_load(Path(path).read_text())
         content["users"][0]["user"] = dict(user)
         Path(path).write_text(yaml.safe_dump(content))
-        assert f"401: Unauthorized; {problem}" in failed(kubeconfig=path)
+        assert f"401: Unauthorized; {problem}" in failure_reason(kubeconfig=path)
 
-    def test_a_certificate_and_a_token(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_error_names_both_the_certificate_and_the_token(self, api: KubeDouble, tmp_path: Path) -> None:
         certificate = str(api.authority.issue("jane"))
         user = {"client-certificate": certificate, "client-key": certificate, "token": "wrong"}
-        told = failed(kubeconfig=api.kubeconfig(tmp_path / "config", user=user))
-        assert "the client certificate of 'CN=jane' (until 20" in told
-        assert "is it of this cluster? and the token (config.api_key" in told
+        error_text = failure_reason(kubeconfig=api.kubeconfig(tmp_path / "config", user=user))
+        assert "the client certificate of 'CN=jane' (valid until 20" in error_text
+        assert "this cluster; the token (config.api_key" in error_text
 
-    def test_one_that_is_refused_before_anything_is_asked(self, tmp_path: Path) -> None:
-        """By a server that says why in TLS, and by one that hangs up."""
+    def test_certificate_rejected_in_the_handshake_is_reported(self, tmp_path: Path) -> None:
+        """Covers a server that sends a TLS alert, and a server that just closes the connection."""
         with kube_api(client_certificate=True) as api:
             certificate = str(api.authority.issue("jane", expired=True))
             user = {"client-certificate": certificate, "client-key": certificate, "token": api.token}
             expired, without = api.kubeconfig(tmp_path / "expired", user=user), api.kubeconfig(tmp_path / "without")
-            assert "the client certificate of 'CN=jane' ended on 20" in failed(kubeconfig=expired)
-            with demanding(api.authority) as url:
-                told = failed(kubeconfig=change(expired, "cluster", server=url))
-                assert "CERTIFICATE_EXPIRED" in told
-                assert "the client certificate of 'CN=jane' ended on 20" in told
-                told = failed(kubeconfig=change(without, "cluster", server=url))
-                assert "it requires a client certificate, and the kubeconfig's user has none" in told
+            assert "the client certificate of 'CN=jane' expired on 20" in failure_reason(kubeconfig=expired)
+            with server_requiring_client_certificate(api.authority) as url:
+                error_text = failure_reason(kubeconfig=edit_kubeconfig(expired, "cluster", server=url))
+                assert "CERTIFICATE_EXPIRED" in error_text
+                assert "the client certificate of 'CN=jane' expired on 20" in error_text
+                error_text = failure_reason(kubeconfig=edit_kubeconfig(without, "cluster", server=url))
+                assert "the server requires a client certificate, but the kubeconfig's user has none" in error_text
 
-    def test_a_provider_that_gives_nothing(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_auth_provider_without_credentials_is_reported(self, api: KubeDouble, tmp_path: Path) -> None:
         path = api.kubeconfig(tmp_path / "config", user={"auth-provider": {"name": "azure"}})
-        assert "the auth-provider 'azure' of user 'tests' in" in failed(kubeconfig=path)
+        assert "the auth-provider 'azure' of user 'tests' in" in failure_reason(kubeconfig=path)
         assert api.requests == []
 
-    def test_a_key_that_is_encrypted_or_of_another_certificate(self, api: KubeDouble, tmp_path: Path) -> None:
+    def test_encrypted_or_mismatched_client_key_is_reported(self, api: KubeDouble, tmp_path: Path) -> None:
         locked, other = api.authority.issue("a", passphrase=b"x"), api.authority.issue("b")
         for key in (locked, other):
             user = {"client-certificate": str(api.authority.issue("a")), "client-key": str(key)}
-            told = failed(kubeconfig=api.kubeconfig(tmp_path / "config", user=user))
-            assert "the client certificate, or its key, can't be read: " in told
-            assert "check the kubeconfig's user" in told
+            error_text = failure_reason(kubeconfig=api.kubeconfig(tmp_path / "config", user=user))
+            assert "the client certificate, or its key, can't be read: " in error_text
+            assert "check the kubeconfig's user" in error_text

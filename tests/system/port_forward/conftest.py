@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the tests of port-forwards share: the API double with a pod, of which each test gets it as new."""
+"""Fixtures for the port-forward tests: an API double with one pod, reset after each test."""
 
 from __future__ import annotations
 

@@ -12,12 +12,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 
 from tests.harness.clock import within
 from tests.harness.kubernetes.double import KubeDouble
-from tests.harness.kubernetes.port_forward import STRAY, failure, why
+from tests.harness.kubernetes.port_forward import UNLISTED_NODE, failure, unreachable_reason
 
 
-def test_a_node_without_a_pod(api: KubeDouble) -> None:
+def test_node_without_pod_name_is_reported_without_a_request(api: KubeDouble) -> None:
     node = Node("chat@10.1.0.1", "10.1.0.1", attributes={"pod_name": None, "namespace": "prod"})
-    assert why(api, node).startswith("chat@10.1.0.1: discovery did not report the node's pod")
+    assert unreachable_reason(api, node).startswith("chat@10.1.0.1: discovery did not report the node's pod")
     assert api.requests == []
 
 
@@ -25,20 +25,20 @@ def test_a_node_without_a_pod(api: KubeDouble) -> None:
     ("mode", "name"),
     [("ip", "chat@10.1.0.1"), ("dns", "chat@10-1-0-1.prod.pod.cluster.local")],
 )
-def test_a_stray_is_found_by_its_address(api: KubeDouble, mode: str, name: str) -> None:
-    reason = why(api, Node(name), mode=mode)
+def test_unlisted_member_is_found_by_its_address(api: KubeDouble, mode: str, name: str) -> None:
+    reason = unreachable_reason(api, Node(name), mode=mode)
     assert reason == f"cannot connect to epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
     assert [request.query.get("fieldSelector") for request in api.requests] == ["status.podIP=10.1.0.1", None]
 
 
-def test_a_stray_of_a_stateful_set_needs_no_look_up(api: KubeDouble) -> None:
+def test_unlisted_stateful_set_member_needs_no_pod_lookup(api: KubeDouble) -> None:
     name = "chat@chat-0.chat.prod.svc.cluster.local"
-    reason = why(api, Node(name), mode="hostname", service_name="chat")
+    reason = unreachable_reason(api, Node(name), mode="hostname", service_name="chat")
     assert reason == f"cannot connect to epmd for {name} on 127.0.0.1:4369 of pod 'prod/chat-0': Connection refused"
     assert len(api.requests) == 1
 
 
-def test_a_stray_whose_pod_is_gone(api: KubeDouble) -> None:
+def test_unlisted_member_without_a_pod_is_reported_as_down(api: KubeDouble) -> None:
     error = failure(api, Node("chat@10.1.0.9"), namespaces=["prod", "team"])
     assert error.reason == (
         "chat@10.1.0.9: discovery does not list it, and no pod in namespace 'prod' or 'team' has its address"
@@ -46,11 +46,11 @@ def test_a_stray_whose_pod_is_gone(api: KubeDouble) -> None:
     assert error.hopeless
 
 
-def test_a_stray_whose_address_an_ended_pod_has(api: KubeDouble) -> None:
+def test_finished_pod_is_not_used_for_an_unlisted_member(api: KubeDouble) -> None:
     api.add_pod("job-0", "10.1.0.8", phase="Succeeded")
-    assert why(api, Node("chat@10.1.0.8")).endswith("no pod in namespace 'prod' has its address")
+    assert unreachable_reason(api, Node("chat@10.1.0.8")).endswith("no pod in namespace 'prod' has its address")
     api.add_pod("chat-8", "10.1.0.8")
-    assert "pod 'prod/chat-8'" in why(api, Node("chat@10.1.0.8"))
+    assert "pod 'prod/chat-8'" in unreachable_reason(api, Node("chat@10.1.0.8"))
 
 
 @pytest.mark.parametrize(
@@ -61,18 +61,22 @@ def test_a_stray_whose_address_an_ended_pod_has(api: KubeDouble) -> None:
         ("hostname", "chat@chat-0.chat.kube-system.svc.cluster.local"),
     ],
 )
-def test_a_stray_that_is_none_of_the_topologys_pods_is_not_sought(api: KubeDouble, mode: str, name: str) -> None:
-    assert "its name does not contain the address of a pod" in why(api, Node(name), mode=mode, service_name="chat")
+def test_unlisted_member_outside_the_topology_is_not_looked_up(api: KubeDouble, mode: str, name: str) -> None:
+    assert "its name does not contain the address of a pod" in unreachable_reason(
+        api, Node(name), mode=mode, service_name="chat"
+    )
     assert api.requests == []
 
 
-def test_a_stray_that_cannot_be_sought(api: KubeDouble) -> None:
+def test_failed_pod_lookup_is_reported(api: KubeDouble) -> None:
     api.fail(500)
-    reason = why(api, STRAY)
+    reason = unreachable_reason(api, UNLISTED_NODE)
     assert reason.startswith(
         "chat@10.1.0.1: discovery does not list it, and the search for its pod failed: list pods in name"
     )
     api.heal()
     api.hang()
     with within(1, work=2):
-        assert re.search("search for its pod timed out|gave no complete answer", why(api, STRAY, timeout=1))
+        assert re.search(
+            "search for its pod timed out|no complete response", unreachable_reason(api, UNLISTED_NODE, timeout=1)
+        )

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cookie file and the hosts file, as editors save them."""
+"""The cookie file and the hosts file are read with any encoding and line ending that an editor may save."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ pytestmark = [
 ]
 
 
-def test_cookie_file(tmp_path, encoding, end):
+def test_cookie_file_is_read_with_any_encoding_and_line_ending(tmp_path, encoding, end):
     (tmp_path / "cookie").write_bytes(f"a-cookie{end}".encode(encoding))
     cookie = cookie_of({"cookie": None, "cookie_file": str(tmp_path / "cookie")})
     assert spellings_of(cookie)[0] == "a-cookie"
     assert "a-cookie" not in mask("it is a-cookie.", [f"a-cookie{end}"])
 
 
-def test_hosts_file(tmp_path, encoding, end):
+def test_hosts_file_is_read_with_any_encoding_and_line_ending(tmp_path, encoding, end):
     (tmp_path / "hosts").write_bytes(f"'a.test'. % the first{end}'b.test'.{end}".encode(encoding))
     assert hosts_in(str(tmp_path / "hosts")) == ["a.test", "b.test"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Blocking work in threads, and who waits for it."""
+"""Running blocking functions in daemon threads, with and without a timeout."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import threading
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread, within
 
-PATIENCE = 60.0
+TIMEOUT = 60.0
 
 
 def failing(error):
@@ -21,28 +21,28 @@ def failing(error):
     return work
 
 
-def test_what_is_over_in_time_is_not_cut() -> None:
-    cuts = []
-    assert within(PATIENCE, lambda: 7, lambda: cuts.append(1)) == 7
+def test_function_that_finishes_in_time_is_not_aborted() -> None:
+    aborts = []
+    assert within(TIMEOUT, lambda: 7, lambda: aborts.append(1)) == 7
     with pytest.raises(KeyError, match="gone"):
-        within(PATIENCE, failing(KeyError("gone")), lambda: cuts.append(1))
-    assert not cuts
+        within(TIMEOUT, failing(KeyError("gone")), lambda: aborts.append(1))
+    assert not aborts
 
 
-def test_what_is_not_over_in_time_is_cut() -> None:
-    cut = threading.Event()
+def test_function_that_times_out_is_aborted() -> None:
+    aborted = threading.Event()
     ended = threading.Event()
 
     def work() -> None:
-        assert cut.wait(PATIENCE)
+        assert aborted.wait(TIMEOUT)
         ended.set()
 
     with pytest.raises(TimeoutError):
-        within(0.01, work, cut.set)
-    assert ended.wait(PATIENCE)
+        within(0.01, work, aborted.set)
+    assert ended.wait(TIMEOUT)
 
 
-def test_a_loop_gets_what_the_thread_returns_or_raises() -> None:
+def test_to_thread_passes_on_the_result_or_the_exception() -> None:
     async def both() -> None:
         assert await to_thread(threading.get_ident) != threading.get_ident()
         with pytest.raises(KeyError, match="gone"):
@@ -51,22 +51,22 @@ def test_a_loop_gets_what_the_thread_returns_or_raises() -> None:
     asyncio.run(both())
 
 
-def test_a_thread_that_nobody_waits_for_any_more_harms_nobody(caplog: pytest.LogCaptureFixture) -> None:
-    leave = threading.Event()
+def test_abandoned_thread_ends_without_logging_an_error(caplog: pytest.LogCaptureFixture) -> None:
+    release = threading.Event()
 
     async def abandon(then) -> None:
-        future = to_thread(lambda: leave.wait(PATIENCE))
+        future = to_thread(lambda: release.wait(TIMEOUT))
         future.cancel()
         if then:
             then()
-            # The thread ends after its outcome is handed over, or was to be.
+            # The thread ends only after it has tried to deliver its result.
             await asyncio.get_running_loop().run_in_executor(None, join_others, before)
 
     before = set(threading.enumerate())
-    asyncio.run(abandon(leave.set))
-    leave.clear()
+    asyncio.run(abandon(release.set))
+    release.clear()
     asyncio.run(abandon(None))
-    leave.set()  # its loop is closed by now
+    release.set()  # its loop is closed by now
     join_others(before)
     assert not caplog.records
 
@@ -74,5 +74,5 @@ def test_a_thread_that_nobody_waits_for_any_more_harms_nobody(caplog: pytest.Log
 def join_others(before) -> None:
     for thread in set(threading.enumerate()) - before - {threading.current_thread()}:
         if thread.daemon:
-            thread.join(PATIENCE)
+            thread.join(TIMEOUT)
             assert not thread.is_alive()

@@ -13,7 +13,7 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
-    explanation,
+    http_error_advice,
     read_certificate,
 )
 from cryptography import x509
@@ -40,7 +40,7 @@ def issued(begins: datetime.datetime, ends: datetime.datetime) -> x509.Certifica
 
 
 @pytest.mark.parametrize("year", [1999, 2026, 2060])  # after 2049 a time has another form
-def test_its_subject_and_its_days(year: int, tmp_path: Path) -> None:
+def test_subject_and_validity_are_read_from_a_certificate(year: int, tmp_path: Path) -> None:
     begins, ends = (
         datetime.datetime(1998, 1, 2, 3, 4, 5, tzinfo=UTC),
         datetime.datetime(year, 6, 7, 8, 9, 10, tzinfo=UTC),
@@ -49,7 +49,7 @@ def test_its_subject_and_its_days(year: int, tmp_path: Path) -> None:
     assert read_certificate(str(tmp_path / "crt")) == ("CN=j\u00fcrgen, O=system:masters", begins, ends)
 
 
-def test_the_first_in_a_file(tmp_path: Path) -> None:
+def test_certificate_is_read_from_a_file_that_also_holds_its_key(tmp_path: Path) -> None:
     path = CertificateAuthority(tmp_path).issue("client")
     expected = x509.load_pem_x509_certificate(path.read_bytes())
     assert read_certificate(str(path)) == ("CN=client", expected.not_valid_before_utc, expected.not_valid_after_utc)
@@ -57,10 +57,12 @@ def test_the_first_in_a_file(tmp_path: Path) -> None:
 
 def advice_for(path: Path) -> str | None:
     configuration = SimpleNamespace(cert_file=str(path))
-    return explanation(ApiConnection("https://127.0.0.1", "default", configuration, None, None, (), (), None), 401, b"")
+    return http_error_advice(
+        ApiConnection("https://127.0.0.1", "default", configuration, None, None, (), (), None), 401, b""
+    )
 
 
-def test_cryptography_is_optional(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_advice_for_401_works_without_cryptography(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = CertificateAuthority(tmp_path).issue("client")
     assert "'CN=client'" in str(advice_for(path))
     monkeypatch.setitem(sys.modules, "cryptography", None)
@@ -72,6 +74,6 @@ def test_cryptography_is_optional(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     [b"", b"junk", b"-----BEGIN CERTIFICATE-----\n\xff\n-----END CERTIFICATE-----"]
     + [b"-----BEGIN CERTIFICATE-----\n" + text + b"\n-----END CERTIFICATE-----" for text in (b"!", b"MAA=", b"MP8=")],
 )
-def test_what_is_none(tmp_path: Path, content: bytes) -> None:
+def test_unreadable_certificate_gets_generic_advice(tmp_path: Path, content: bytes) -> None:
     (tmp_path / "crt").write_bytes(content)
     assert advice_for(tmp_path / "crt") == advice_for(tmp_path / "gone") == "the client certificate is not accepted"

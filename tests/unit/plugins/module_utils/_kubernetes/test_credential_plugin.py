@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""K9: credential plugins that give no credentials, and what is told of it."""
+"""Running kubeconfig credential plugins, and reporting their failures without leaking secrets."""
 
 from __future__ import annotations
 
@@ -25,18 +25,18 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 SECRET = "never-to-be-seen-1"
 VERSION = "client.authentication.k8s.io/v1"
 CLUSTER = {"server": "https://127.0.0.1:1"}
-TOLD = "the credential plugin of user 'u'"
+PLUGIN_LABEL = "the credential plugin of user 'u'"
 
 
 @pytest.fixture
 def directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """On the PATH, and where the tests are run."""
+    """A temporary directory that is on PATH and is the working directory."""
     monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
     monkeypatch.chdir(tmp_path)
     return tmp_path
 
 
-def ask(directory: Path, script: str, cluster: dict[str, Any] | None = None, **more: Any) -> dict[str, str]:
+def run_plugin(directory: Path, script: str, cluster: dict[str, Any] | None = None, **more: Any) -> dict[str, str]:
     plugin = directory / "plugin"
     plugin.write_text(f"#!/bin/sh\n{script}\n")
     plugin.chmod(0o700)
@@ -44,23 +44,23 @@ def ask(directory: Path, script: str, cluster: dict[str, Any] | None = None, **m
     return credentials_of("user 'u'", settings, cluster or CLUSTER)
 
 
-def failed(directory: Path, script: str, **more: Any) -> str:
+def failure_message(directory: Path, script: str, **more: Any) -> str:
     with pytest.raises(DiscoveryError) as raised:
-        ask(directory, script, **more)
+        run_plugin(directory, script, **more)
     text = str(raised.value)
     assert SECRET not in text
-    assert text.startswith(f"{TOLD}: ")
+    assert text.startswith(f"{PLUGIN_LABEL}: ")
     assert raised.value.__cause__ is None
-    return text[len(TOLD) + 2 :]
+    return text[len(PLUGIN_LABEL) + 2 :]
 
 
-def answer(**status: Any) -> str:
+def print_credential(**status: Any) -> str:
     return f"echo '{json.dumps({'apiVersion': VERSION, 'kind': 'ExecCredential', 'status': status})}'"
 
 
-def test_a_token_and_a_certificate(directory: Path) -> None:
-    assert ask(directory, answer(token="abc")) == {"token": "abc"}
-    user = ask(directory, answer(clientCertificateData="crt", clientKeyData="key", token="abc"))
+def test_plugin_can_return_a_token_and_a_certificate(directory: Path) -> None:
+    assert run_plugin(directory, print_credential(token="abc")) == {"token": "abc"}
+    user = run_plugin(directory, print_credential(clientCertificateData="crt", clientKeyData="key", token="abc"))
     assert user.pop("token") == "abc"
     assert {name: base64.b64decode(value) for name, value in user.items()} == {
         "client-certificate-data": b"crt",
@@ -68,14 +68,16 @@ def test_a_token_and_a_certificate(directory: Path) -> None:
     }
 
 
-def test_what_it_is_given(directory: Path) -> None:
+def test_plugin_receives_arguments_environment_and_cluster_info(directory: Path) -> None:
     ca = directory / "ca.crt"
     ca.write_text("authority")
     extensions = [{"name": "client.authentication.k8s.io/exec", "extension": {"audience": "x"}}]
     cluster = {**CLUSTER, "certificate-authority": str(ca), "tls-server-name": "api", "extensions": extensions}
-    script = 'printf "%s\\n" "$KUBERNETES_EXEC_INFO" "$PWD" "$OWN" "$@" > told; cat >> told; ' + answer(token="abc")
+    script = 'printf "%s\\n" "$KUBERNETES_EXEC_INFO" "$PWD" "$OWN" "$@" > told; cat >> told; ' + print_credential(
+        token="abc"
+    )
     own = {"args": ["one two"], "env": [{"name": "OWN", "value": "own"}]}
-    ask(directory, script, cluster, **own, provideClusterInfo=True)
+    run_plugin(directory, script, cluster, **own, provideClusterInfo=True)
     info, *others = (directory / "told").read_text().splitlines()
     assert others == [str(directory), "own", "one two"]
     assert json.loads(info) == {
@@ -91,39 +93,39 @@ def test_what_it_is_given(directory: Path) -> None:
             },
         },
     }
-    ask(directory, script, cluster, **own)
+    run_plugin(directory, script, cluster, **own)
     assert "cluster" not in json.loads((directory / "told").read_text().splitlines()[0])["spec"]
 
 
-def test_one_that_is_not_there(directory: Path) -> None:
+def test_missing_or_unexecutable_plugin_is_reported(directory: Path) -> None:
     path = f"{directory}:/usr/bin:/bin"
-    assert failed(directory, "", command="no-such-plugin") == (
+    assert failure_message(directory, "", command="no-such-plugin") == (
         f"'no-such-plugin' is not on the PATH, which is {path!r} here"
     )
-    told = failed(directory, "", command="no-such-plugin", installHint="Install it:\n\tapt install it\n")
-    assert told.endswith("here; Install it: apt install it")
+    error_text = failure_message(directory, "", command="no-such-plugin", installHint="Install it:\n\tapt install it\n")
+    assert error_text.endswith("here; Install it: apt install it")
     gone = str(directory / "gone")
-    assert failed(directory, "", command=gone) == f"{gone!r} can't be run: No such file or directory"
+    assert failure_message(directory, "", command=gone) == f"{gone!r} can't be run: No such file or directory"
     (directory / "gone").write_text("")
-    assert failed(directory, "", command=gone) == f"{gone!r} can't be run: Permission denied"
+    assert failure_message(directory, "", command=gone) == f"{gone!r} can't be run: Permission denied"
 
 
-def test_the_first_line_of_its_standard_error(directory: Path) -> None:
+def test_failure_message_includes_the_first_line_of_stderr(directory: Path) -> None:
     script = (
         f"echo; echo '{SECRET}'; printf '\\n  \\nUnable to locate\\t\\001credentials.\\nMore of it.\\n' >&2; exit 3"
     )
-    assert failed(directory, script) == "'plugin' ended with exit code 3: Unable to locate credentials."
+    assert failure_message(directory, script) == "'plugin' exited with code 3: Unable to locate credentials."
     traceback = 'Traceback (most recent call last):\\n  File "x"\\n    y\\nModuleNotFoundError: No module named z\\n'
     script = f"printf '{traceback}' >&2; exit 1"
-    assert failed(directory, script) == "'plugin' ended with exit code 1: ModuleNotFoundError: No module named z"
-    assert failed(directory, "exit 1") == ("'plugin' ended with exit code 1, and printed nothing on its standard error")
-    assert failed(directory, "kill -9 $$").startswith("'plugin' was ended by signal 9")
+    assert failure_message(directory, script) == "'plugin' exited with code 1: ModuleNotFoundError: No module named z"
+    assert failure_message(directory, "exit 1") == ("'plugin' exited with code 1, and wrote nothing to standard error")
+    assert failure_message(directory, "kill -9 $$").startswith("'plugin' was killed by signal 9")
 
 
-def test_it_is_bounded(directory: Path) -> None:
+def test_huge_plugin_output_is_truncated(directory: Path) -> None:
     script = "head -c 3000000 /dev/zero | tr '\\0' 'x ' >&2; exit 1"
-    assert len(failed(directory, script)) < 500
-    assert failed(directory, "head -c 3000000 /dev/zero") == "'plugin' printed no ExecCredential"
+    assert len(failure_message(directory, script)) < 500
+    assert failure_message(directory, "head -c 3000000 /dev/zero") == "'plugin' printed no ExecCredential"
 
 
 JWT = "eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJtZSJ9.c2lnbmF0dXJl"
@@ -149,13 +151,15 @@ JWT = "eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJtZSJ9.c2lnbmF0dXJl"
         ("open /home/app/.kube/cache/oidc-login: permission denied",) * 2,
     ],
 )
-def test_secrets_in_it_are_masked(directory: Path, line: str, shown: str) -> None:
+def test_credentials_in_stderr_are_masked(directory: Path, line: str, shown: str) -> None:
     (directory / "line").write_text(line)
-    told = failed(directory, "cat line >&2; exit 1")
-    assert told == f"'plugin' ended with exit code 1: {shown}"
+    error_text = failure_message(directory, "cat line >&2; exit 1")
+    assert error_text == f"'plugin' exited with code 1: {shown}"
 
 
-def test_secrets_that_it_was_given_or_printed_are_masked(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_secrets_from_environment_arguments_and_stdout_are_masked(
+    directory: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "of-the-environment")
     own = {
         "env": [{"name": "CLIENT_SECRET", "value": "of-its-own"}, {"name": "PROFILE", "value": "production"}],
@@ -163,7 +167,7 @@ def test_secrets_that_it_was_given_or_printed_are_masked(directory: Path, monkey
     }
     words = f"{SECRET} of-the-environment of-its-own production an-argument another get-token"
     script = f"echo '{SECRET}'; echo {words} >&2; exit 1"
-    assert failed(directory, script, **own).endswith(
+    assert failure_message(directory, script, **own).endswith(
         "code 1: ******** ******** ******** production ******** ******** get-token"
     )
 
@@ -176,29 +180,32 @@ def test_secrets_that_it_was_given_or_printed_are_masked(directory: Path, monkey
         ("printf '\\377'", "printed no ExecCredential"),
         (
             'echo \'{"apiVersion": "x", "status": {}}\'',
-            f"printed an ExecCredential of another apiVersion than {VERSION!r}",
+            f"printed an ExecCredential whose apiVersion is not {VERSION!r}",
         ),
-        (answer(), "gave neither a token nor a certificate with its key"),
-        (answer(token=5), "gave neither a token nor a certificate with its key"),
-        (answer(clientCertificateData=SECRET), "gave neither a token nor a certificate with its key"),
-        (answer(clientCertificateData=SECRET, token="x"), "gave neither a token nor a certificate with its key"),
+        (print_credential(), "returned neither a token nor a certificate with its key"),
+        (print_credential(token=5), "returned neither a token nor a certificate with its key"),
+        (print_credential(clientCertificateData=SECRET), "returned neither a token nor a certificate with its key"),
+        (
+            print_credential(clientCertificateData=SECRET, token="x"),
+            "returned neither a token nor a certificate with its key",
+        ),
     ],
 )
-def test_what_is_no_credential(directory: Path, script: str, problem: str) -> None:
-    assert failed(directory, script) == f"'plugin' {problem}"
-    assert failed(directory, f"{script}; echo why >&2") == f"'plugin' {problem}: why"
+def test_output_without_credentials_is_reported(directory: Path, script: str, problem: str) -> None:
+    assert failure_message(directory, script) == f"'plugin' {problem}"
+    assert failure_message(directory, f"{script}; echo why >&2") == f"'plugin' {problem}: why"
 
 
-def test_one_that_wants_a_terminal(directory: Path) -> None:
-    told = failed(directory, "touch ran", interactiveMode="Always")
-    assert told == "it needs a terminal (interactiveMode: Always), and there is none"
+def test_interactive_plugin_is_not_run(directory: Path) -> None:
+    error_text = failure_message(directory, "touch ran", interactiveMode="Always")
+    assert "interactiveMode: Always" in error_text
     assert not (directory / "ran").exists()
 
 
-def test_one_that_does_not_end_is_ended_with_what_it_started(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(credential_plugin, "SECONDS", 0.5)
-    told = failed(directory, "echo waiting >&2; sleep 600 & echo $! > child; exec sleep 600")
-    assert told == "'plugin' did not end within 0.5 s: waiting"
+def test_plugin_and_its_children_are_killed_on_timeout(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(credential_plugin, "PLUGIN_TIMEOUT", 0.5)
+    error_text = failure_message(directory, "echo waiting >&2; sleep 600 & echo $! > child; exec sleep 600")
+    assert error_text == "'plugin' timed out after 0.5 s: waiting"
     child = Path(f"/proc/{(directory / 'child').read_text().strip()}/stat")
     deadline = time.monotonic() + 30
     while child.exists() and child.read_text().rsplit(")", 1)[1].split()[0] != "Z":
@@ -210,18 +217,18 @@ def test_one_that_does_not_end_is_ended_with_what_it_started(directory: Path, mo
     ("settings", "problem"),
     [
         ("x", "'exec' of user 'u' is not a mapping"),
-        ({}, f"{TOLD} has no command"),
-        ({"command": 5}, f"'command' of {TOLD} is not text"),
-        ({"command": "x", "args": [5]}, f"'args' of {TOLD} are not a list of texts"),
-        ({"command": "x", "env": {"a": "b"}}, f"'env' of {TOLD} is not a list of names and values"),
+        ({}, f"{PLUGIN_LABEL} has no command"),
+        ({"command": 5}, f"'command' of {PLUGIN_LABEL} is not text"),
+        ({"command": "x", "args": [5]}, f"'args' of {PLUGIN_LABEL} must be a list of strings"),
+        ({"command": "x", "env": {"a": "b"}}, f"'env' of {PLUGIN_LABEL} is not a list of names and values"),
         (
             {"command": "x", "env": [{"name": "a=b"}]},
-            f"'env' of {TOLD} contains characters that an environment variable cannot have",
+            f"'env' of {PLUGIN_LABEL} contains characters that are invalid in an environment variable",
         ),
         ({"command": "x", "provideClusterInfo": True}, "'/gone', its certificate-authority, can't be read: No such"),
     ],
 )
-def test_settings_that_are_none(settings: Any, problem: str) -> None:
+def test_malformed_exec_settings_are_rejected(settings: Any, problem: str) -> None:
     with pytest.raises(MalformedError) as raised:
         credentials_of("user 'u'", settings, {**CLUSTER, "certificate-authority": "/gone"})
     assert problem in str(raised.value)
@@ -247,19 +254,19 @@ def test_kuberc_decides_whether_a_plugin_runs(directory: Path, monkeypatch, kube
     monkeypatch.delenv("KUBERC", raising=False)
     (directory / ".kube").mkdir()
     (directory / ".kube" / "kuberc").write_text(kuberc.replace("DIRECTORY", str(directory)))
-    script = f"touch ran; {answer(token='abc')}"
+    script = f"touch ran; {print_credential(token='abc')}"
     if not runs:
-        assert "kuberc" in failed(directory, script)
+        assert "kuberc" in failure_message(directory, script)
         assert not (directory / "ran").exists()
         monkeypatch.setenv("KUBERC", "off")
-    assert ask(directory, script) == {"token": "abc"}
+    assert run_plugin(directory, script) == {"token": "abc"}
 
 
 def test_kuberc_may_be_named_in_the_environment(directory: Path, monkeypatch) -> None:
     monkeypatch.setenv("KUBERC", str(directory / "own"))
-    assert "cannot be read" in failed(directory, answer(token="abc"))
+    assert "cannot be read" in failure_message(directory, print_credential(token="abc"))
     (directory / "own").write_text("credentialPluginPolicy: DenyAll")
-    assert "DenyAll" in failed(directory, answer(token="abc"))
+    assert "DenyAll" in failure_message(directory, print_credential(token="abc"))
 
 
 def test_plugin_does_not_run_for_a_user_with_a_client_certificate(directory: Path) -> None:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""K15: whom a kubeconfig's user acts as. The headers are those that kubectl 1.32 sends."""
+"""Impersonation headers from a kubeconfig user. The expected headers are the ones that kubectl 1.32 sends."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubec
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import MalformedError
 
 
-def test_nobody() -> None:
+def test_user_without_impersonation_gets_no_headers() -> None:
     assert impersonation({"token": "x"}, "user 'u'") == ()
 
 
-def test_all_of_them_each_value_on_its_own() -> None:
+def test_each_impersonation_value_gets_its_own_header() -> None:
     user = {
         "as": "Jane",
         "as-uid": "7",
@@ -38,21 +38,21 @@ def test_all_of_them_each_value_on_its_own() -> None:
 @pytest.mark.parametrize(
     ("user", "problem"),
     [
-        ({"as-groups": ["g"]}, "user 'u' has as-uid, as-groups or as-user-extra, and no 'as'"),
-        ({"as-uid": "7"}, "and no 'as', which they belong to"),
-        ({"as-user-extra": {"a": ["b"]}}, "and no 'as'"),
+        ({"as-groups": ["g"]}, "user 'u' has as-uid, as-groups or as-user-extra, which require 'as'"),
+        ({"as-uid": "7"}, "require 'as'"),
+        ({"as-user-extra": {"a": ["b"]}}, "require 'as'"),
         ({"as": 7}, "'as' of user 'u' is not text"),
-        ({"as": "a", "as-groups": "g"}, "'as-groups' of user 'u' is not a list of texts"),
-        ({"as": "a", "as-groups": [7]}, "'as-groups' of user 'u' is not a list of texts"),
-        ({"as": "a", "as-user-extra": {"a": "b"}}, "'as-user-extra' of user 'u' is not a list of texts"),
+        ({"as": "a", "as-groups": "g"}, "'as-groups' of user 'u' must be a list of strings"),
+        ({"as": "a", "as-groups": [7]}, "'as-groups' of user 'u' must be a list of strings"),
+        ({"as": "a", "as-user-extra": {"a": "b"}}, "'as-user-extra' of user 'u' must be a list of strings"),
         ({"as": "a", "as-user-extra": {"": ["b"]}}, "'as-user-extra' of user 'u' is not a mapping"),
         ({"as": "a", "as-user-extra": ["b"]}, "'as-user-extra' of user 'u' is not a mapping"),
-        ({"as": "a\r\nX-Other: 1"}, "contains characters that a header cannot have"),
-        ({"as": "a", "as-groups": ["gr\u00fcn"]}, "contains characters that a header cannot have"),
-        ({"as": "a "}, "contains characters that a header cannot have"),
+        ({"as": "a\r\nX-Other: 1"}, "contains characters that are invalid in an HTTP header"),
+        ({"as": "a", "as-groups": ["gr\u00fcn"]}, "contains characters that are invalid in an HTTP header"),
+        ({"as": "a "}, "contains characters that are invalid in an HTTP header"),
     ],
 )
-def test_what_cannot_be_sent_is_refused(user: dict[str, Any], problem: str) -> None:
+def test_invalid_impersonation_settings_are_rejected(user: dict[str, Any], problem: str) -> None:
     with pytest.raises(MalformedError, match="^(user|'as|an 'as)") as raised:
         impersonation(user, "user 'u'")
     assert problem in str(raised.value)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the kubernetes client does with a kubeconfig, where several topologies of one process have one each."""
+"""Loading kubeconfigs concurrently, as several topologies in one process do."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ _FILE = {
 }
 
 
-def test_the_client_writes_the_files_of_one_at_a_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """It keeps their names for the whole process, and names one before it is written."""
+def test_kubernetes_client_loads_one_kubeconfig_at_a_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The client shares temporary files across the process, and publishes a file's name before writing it."""
     path = tmp_path / "config"
     path.write_text(json.dumps(_FILE))
     inside, both = threading.Lock(), threading.Barrier(2)

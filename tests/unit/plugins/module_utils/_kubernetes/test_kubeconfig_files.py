@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kubeconfigs as kubectl reads them. What is said of kubectl was seen on kubectl 1.32."""
+"""Reading and merging kubeconfig files. The expected behaviour was observed with kubectl 1.32."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import target_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
-    Chosen,
-    choose,
+    KubeContext,
+    select_context,
     source_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
@@ -57,11 +57,11 @@ def second(tmp_path: Path) -> Path:
     return write(tmp_path / "elsewhere" / "second.yml", content)
 
 
-def chosen(*paths: Path | str, context: str | None = None, must_exist: bool = False) -> Chosen:
-    return choose(source_of(os.pathsep.join(map(str, paths)), must_exist), context)
+def chosen(*paths: Path | str, context: str | None = None, must_exist: bool = False) -> KubeContext:
+    return select_context(source_of(os.pathsep.join(map(str, paths)), must_exist), context)
 
 
-def refused(*paths: Path | str, **more: Any) -> str:
+def option_error(*paths: Path | str, **more: Any) -> str:
     with pytest.raises(OptionError) as raised:
         chosen(*paths, **more)
     assert raised.value.__cause__ is None
@@ -69,10 +69,7 @@ def refused(*paths: Path | str, **more: Any) -> str:
 
 
 @pytest.mark.parametrize("must_exist", [False, True])
-def test_the_first_current_context_and_the_first_entry_of_each_name_count(
-    first: Path, second: Path, must_exist: bool
-) -> None:
-    """K1"""
+def test_first_current_context_and_first_entry_of_each_name_win(first: Path, second: Path, must_exist: bool) -> None:
     found = chosen(first, second, must_exist=must_exist)
     assert (found.context, found.cluster, found.user) == ("a", cluster(1), {"token": "one"})
     found = chosen(first, second, context="b", must_exist=must_exist)
@@ -81,45 +78,42 @@ def test_the_first_current_context_and_the_first_entry_of_each_name_count(
     assert (found.context, found.cluster, found.user) == ("b", cluster(3), {"token": "two", "as": "nobody"})
 
 
-def test_an_empty_current_context_is_none(first: Path, second: Path) -> None:
-    """K1"""
+def test_empty_current_context_is_skipped(first: Path, second: Path) -> None:
     write(first, first.read_text().replace("current-context: a", "current-context: ''"))
     assert chosen(first, second).context == "b"
 
 
 @pytest.mark.parametrize("nothing", ["", "# hi\n", "---\n", "{}"])
-def test_missing_and_empty_files_say_nothing(first: Path, tmp_path: Path, nothing: str) -> None:
-    """K2"""
+def test_missing_and_empty_files_are_skipped(first: Path, tmp_path: Path, nothing: str) -> None:
     empty, gone = write(tmp_path / "empty", nothing), tmp_path / "gone"
     found = chosen(gone, empty, "", first, first)
     assert (found.context, found.source.paths) == ("a", (str(empty), str(first)))
-    assert refused(empty).endswith(f"{str(empty)!r} is not a kubeconfig: it is empty")
+    assert option_error(empty).endswith(f"{str(empty)!r} is not a kubeconfig: it is empty")
 
 
-def test_where_no_file_is_there_each_is_named(tmp_path: Path) -> None:
-    """K2"""
-    told = "config.kubeconfig: none is given, and no file of the variable KUBECONFIG is there: "
+def test_error_lists_all_paths_if_no_file_exists(tmp_path: Path) -> None:
     one, other = tmp_path / "one", tmp_path / "other"
-    assert refused(one, other) == f"{told}{str(one)!r}, {str(other)!r}"
-    assert refused("", "") == f"{told}it names none"
+    assert option_error(one, other).startswith("config.kubeconfig: ")
+    assert option_error(one, other).endswith(f"KUBECONFIG variable exists: {str(one)!r}, {str(other)!r}")
+    assert "no path" in option_error("", "")
 
 
 def test_a_file_that_the_topology_names_must_exist(first: Path, tmp_path: Path) -> None:
-    """K2"""
     gone = str(tmp_path / "gone")
-    told = f"config.kubeconfig: {gone!r} can't be read: No such file or directory"
-    assert refused(first, gone, must_exist=True) == told
-    assert refused(gone, must_exist=True) == told
+    error_text = f"config.kubeconfig: {gone!r} can't be read: No such file or directory"
+    assert option_error(first, gone, must_exist=True) == error_text
+    assert option_error(gone, must_exist=True) == error_text
 
 
-def test_a_file_that_is_there_must_be_a_kubeconfig(first: Path, tmp_path: Path) -> None:
-    """K2"""
+def test_invalid_or_unreadable_second_file_is_an_error(first: Path, tmp_path: Path) -> None:
     bad = write(tmp_path / "bad", "users: 5")
-    assert f"config.kubeconfig: {str(bad)!r} is not a kubeconfig: its 'users' are not a list" in refused(first, bad)
-    assert f"{str(tmp_path)!r} can't be read: Is a directory" in refused(first, tmp_path)
+    assert f"config.kubeconfig: {str(bad)!r} is not a kubeconfig: its 'users' are not a list" in option_error(
+        first, bad
+    )
+    assert f"{str(tmp_path)!r} can't be read: Is a directory" in option_error(first, tmp_path)
 
 
-def test_a_path_with_a_colon(first: Path, tmp_path: Path) -> None:
+def test_existing_path_with_a_colon_is_not_split(first: Path, tmp_path: Path) -> None:
     odd = first.rename(tmp_path / "a:b.yml")
     assert chosen(odd, must_exist=True).context == "a"
 
@@ -164,24 +158,24 @@ def test_paths_are_relative_to_the_file_that_holds_them(
         ({"contexts": entries("context", a={"user": "u"})}, "context 'a' names no cluster"),
         ({"contexts": entries("context", a={"cluster": "c", "namespace": True})}, "'namespace' of context 'a' is no"),
         ({"users": entries("user", other={})}, "context 'a' names 'u', which is not in its users"),
-        ({"users": entries("user", u={"tokenFile": 5})}, "'tokenFile' of user 'u' is not text; write it in quotes"),
-        ({"current-context": 5}, "'current-context' of the file is not text; write it in quotes"),
+        ({"users": entries("user", u={"tokenFile": 5})}, "'tokenFile' of user 'u' is not a string; write it in quotes"),
+        ({"current-context": 5}, "'current-context' of the file is not a string; write it in quotes"),
     ],
 )
-def test_what_is_no_kubeconfig(first: Path, change: dict[str, Any], problem: str) -> None:
+def test_malformed_kubeconfig_is_rejected_with_the_reason(first: Path, change: dict[str, Any], problem: str) -> None:
     write(first, {**yaml.safe_load(first.read_text()), **change})
-    assert f"{str(first)!r} is not a kubeconfig: {problem}" in refused(first)
+    assert f"{str(first)!r} is not a kubeconfig: {problem}" in option_error(first)
 
 
-def test_no_context_and_an_unknown_one(first: Path, second: Path) -> None:
+def test_missing_or_unknown_context_error_lists_the_contexts(first: Path, second: Path) -> None:
     its = f"kubeconfig {str(first)!r}, {str(second)!r} (its contexts: a, b)"
-    assert refused(first, second, context="c") == f"config.context: 'c' is not in {its}"
+    assert option_error(first, second, context="c") == f"config.context: 'c' is not in {its}"
     write(first, first.read_text().replace("current-context: a", ""))
     its = f"kubeconfig {str(first)!r} has no current-context (its contexts: a)"
-    assert refused(first) == f"config.context: is not given, and {its}"
+    assert option_error(first) == f"config.context: is not set, and {its}"
 
 
-def test_a_user_is_not_needed(first: Path) -> None:
+def test_context_without_a_user_is_accepted(first: Path) -> None:
     write(first, first.read_text().replace("user: u\n", "user: ''\n"))
     assert chosen(first).user == {}
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The bytes of a watch, and the seconds between two attempts."""
+"""Decoding watch streams, the backoff between watch attempts, and the reporting of watch errors."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.stream import (
     Backoff,
-    GarbledError,
+    InvalidStreamError,
     WatchDecoder,
     WatchEvent,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import Troubles
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import WatchErrorReporter
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from hypothesis import given
 from hypothesis import strategies as st
@@ -44,7 +44,7 @@ class TestDecoder:
             ("BOOKMARK", "4"),
         ]
 
-    def test_a_line_that_has_no_end_yet_is_none_yet(self) -> None:
+    def test_incomplete_line_is_not_decoded_yet(self) -> None:
         assert events(line("ADDED", "1") + line("ADDED", "2")[:-1]) == [WatchEvent("ADDED", "1", {})]
 
     @given(st.lists(st.integers(1, 60)))
@@ -64,18 +64,18 @@ class TestDecoder:
         assert event.code is None
 
     @pytest.mark.parametrize("chunks", [[b" " * 101], [b"x" * 50] * 3, [b" " * 100, b" \n"], [b"\n" + b"x" * 101]])
-    def test_a_line_is_not_longer_than_the_limit(self, chunks: list[bytes]) -> None:
-        with pytest.raises(GarbledError, match="longer than 0 MiB"):
+    def test_line_longer_than_the_limit_is_rejected(self, chunks: list[bytes]) -> None:
+        with pytest.raises(InvalidStreamError, match="longer than 0 MiB"):
             events(*chunks, limit=100)
 
-    def test_many_lines_are(self) -> None:
+    def test_limit_applies_per_line_not_per_chunk(self) -> None:
         assert len(events(line("ADDED") * 1000, limit=100)) == 1000
 
-    def test_what_came_before_the_garbage_counts(self) -> None:
+    def test_events_before_an_invalid_line_are_delivered(self) -> None:
         decoder = WatchDecoder()
         found = decoder.feed(line("ADDED", "1") + b"<html>\n" + line("ADDED", "2"))
         assert next(found).version == "1"
-        with pytest.raises(GarbledError):
+        with pytest.raises(InvalidStreamError):
             next(found)
 
     @pytest.mark.parametrize(
@@ -102,23 +102,23 @@ class TestDecoder:
             b'{"type": "ERROR", "object": "gone"}\n',
         ],
     )
-    def test_what_is_no_event_is_refused(self, data: bytes) -> None:
-        with pytest.raises(GarbledError):
+    def test_invalid_event_is_rejected(self, data: bytes) -> None:
+        with pytest.raises(InvalidStreamError):
             events(data)
 
 
 class TestBackoff:
-    def test_it_doubles_to_a_limit(self) -> None:
+    def test_delay_doubles_up_to_the_maximum(self) -> None:
         backoff = Backoff(lambda: 0.0)
         assert [backoff.delay() for _try in range(8)] == [1, 2, 4, 8, 16, 30, 30, 30]
         backoff.reset()
         assert backoff.delay() == 1
 
-    def test_it_is_cut_by_up_to_its_half(self) -> None:
+    def test_jitter_reduces_the_delay_by_up_to_half(self) -> None:
         backoff = Backoff(lambda: 1.0)
         assert [backoff.delay() for _try in range(4)] == [0.5, 1, 2, 4]
 
-    def test_it_is_never_less_than_what_is_asked_for(self) -> None:
+    def test_delay_is_at_least_the_retry_after_value(self) -> None:
         backoff = Backoff(lambda: 1.0)
         assert [backoff.delay(requested) for requested in (3, 0.5, 60)] == [3, 1, 60]
 
@@ -134,45 +134,45 @@ class TestBackoff:
             ("Wed, 21 Oct 2026 07:28:00 GMT", 0),
         ],
     )
-    def test_what_is_asked_for(self, header: str | None, seconds: float) -> None:
+    def test_retry_after_header_is_parsed_and_capped(self, header: str | None, seconds: float) -> None:
         assert requested_delay({"Retry-After": header} if header else {}) == seconds
 
 
-class TestTroubles:
-    def test_one_is_told_once_and_its_end(self) -> None:
+class TestWatchErrorReporter:
+    def test_repeated_error_and_its_recovery_are_each_reported_once(self) -> None:
         lines: list[str] = []
-        troubles = Troubles(lines.append)
-        troubles.ends("a")
+        reporter = WatchErrorReporter(lines.append)
+        reporter.report_working("a")
         for text in ("is away", "is still away"):
-            troubles.begins("a", ApiError(text))
-        troubles.ends("a")
-        troubles.ends("a")
-        troubles.begins("a", ApiError("is away"))
+            reporter.report_error("a", ApiError(text))
+        reporter.report_working("a")
+        reporter.report_working("a")
+        reporter.report_error("a", ApiError("is away"))
         assert lines == ["is away; trying again", "a: works again", "is away; trying again"]
 
-    def test_another_one_is_told_as_well(self) -> None:
+    def test_different_errors_are_each_reported(self) -> None:
         lines: list[str] = []
-        troubles = Troubles(lines.append)
+        reporter = WatchErrorReporter(lines.append)
         for error in (ApiError("is away"), ApiError("forbids it", 403), ApiError("forbids it", 403), ApiError("away")):
-            troubles.begins("a", error)
-        troubles.begins("a", OptionError("config.kubeconfig", "can't be read"))
-        troubles.ends("a")
+            reporter.report_error("a", error)
+        reporter.report_error("a", OptionError("config.kubeconfig", "can't be read"))
+        reporter.report_working("a")
         assert len(lines) == 4
         assert lines[-1] == "a: works again"
 
     @pytest.mark.parametrize("status", [None, 401, 429, 500, 503])
-    def test_what_all_have_is_one_and_ends_with_the_last(self, status: int | None) -> None:
+    def test_server_wide_error_is_reported_once_and_ends_with_the_last_watch(self, status: int | None) -> None:
         lines: list[str] = []
-        troubles = Troubles(lines.append)
+        reporter = WatchErrorReporter(lines.append)
         for what in ("a", "b"):
-            troubles.begins(what, ApiError(f"{what} is away", status))
+            reporter.report_error(what, ApiError(f"{what} is away", status))
         for what in ("a", "b"):
-            troubles.ends(what)
+            reporter.report_working(what)
         assert lines == ["a is away; trying again", "b: works again"]
 
-    def test_what_is_forbidden_in_one_namespace_is_its_own(self) -> None:
+    def test_forbidden_is_reported_for_each_namespace(self) -> None:
         lines: list[str] = []
-        troubles = Troubles(lines.append)
+        reporter = WatchErrorReporter(lines.append)
         for what in ("a", "b"):
-            troubles.begins(what, ApiError(f"{what} is forbidden", 403))
+            reporter.report_error(what, ApiError(f"{what} is forbidden", 403))
         assert lines == ["a is forbidden; trying again", "b is forbidden; trying again"]

@@ -33,20 +33,19 @@ def test_each_address_is_a_node_ipv4_first_in_numerical_order() -> None:
     assert left_out == []
 
 
-def test_without_a_basename_a_node_is_called_by_its_address() -> None:
+def test_node_without_basename_is_named_by_its_address() -> None:
     nodes, _left_out = dns.nodes_of(None, ["10.0.0.9", "fd00::1"])
     assert [node.name for node in nodes] == ["10.0.0.9", "fd00::1"]
 
 
 @pytest.mark.parametrize("address", ["0.0.0.0", "::", "224.0.0.1", "ff02::1", "255.255.255.255"])
-def test_an_address_that_no_host_has_is_told(address: str) -> None:
+def test_unspecified_multicast_or_broadcast_address_is_skipped_with_a_reason(address: str) -> None:
     nodes, left_out = dns.nodes_of("app", [address, "10.0.0.1"])
     assert [node.name for node in nodes] == ["app@10.0.0.1"]
     assert left_out == [f"DNS record {address}: no host has this address"]
 
 
-def test_a_link_local_address_without_its_zone_is_no_node() -> None:
-    """D6"""
+def test_link_local_address_without_zone_is_skipped() -> None:
     assert dns.nodes_of("app", ["fe80::1"]) == (
         [],
         ["DNS record fe80::1: a link-local address leads nowhere without its zone"],
@@ -54,7 +53,7 @@ def test_a_link_local_address_without_its_zone_is_no_node() -> None:
 
 
 @given(st.lists(st.ip_addresses(), max_size=20))
-def test_no_address_is_lost_and_the_order_does_not_matter(addresses: list[object]) -> None:
+def test_no_address_is_lost_and_order_does_not_matter(addresses: list[object]) -> None:
     texts = [str(address) for address in addresses]
     nodes, left_out = dns.nodes_of("app", texts)
     assert len(nodes) + len(left_out) <= len(set(texts))
@@ -69,29 +68,28 @@ def prefix(text: str) -> Prefix:
     return Prefix(int(network.network_address) >> (128 - network.prefixlen), network.prefixlen)
 
 
-def unasked() -> list[Prefix]:
-    raise AssertionError("there was no need to ask")
+def no_prefix_query() -> list[Prefix]:
+    raise AssertionError("the NAT64 prefixes must not be queried")
 
 
 @pytest.mark.parametrize(
     "form",
     ["64:ff9b::a00:1", "::ffff:a00:1", "64:ff9b:1::a00:1", "64:ff9b:1:a00:0:100::", "64:ff9b:1:0:a:0:100:0"],
 )
-def test_an_ipv4_address_in_another_form_is_the_same_node(form: str) -> None:
-    """D6, RFC 6052: what DNS64 makes of an A record. These prefixes are no host's, so that nobody is asked."""
-    nodes, left_out = dns.nodes_of("app", [form, "10.0.0.1", "fd00::1"], unasked)
+def test_nat64_or_mapped_form_of_an_ipv4_address_is_the_same_node(form: str) -> None:
+    """RFC 6052: DNS64 synthesizes these from an A record. The prefixes are well known, so no query is needed."""
+    nodes, left_out = dns.nodes_of("app", [form, "10.0.0.1", "fd00::1"], no_prefix_query)
     assert ([node.name for node in nodes], left_out) == (["app@10.0.0.1", "app@fd00::1"], [])
 
 
 @pytest.mark.parametrize("form", ["64:ff9b::a00:2", "fd00::7", "2001:db8::a01:1"])
-def test_what_is_no_form_of_an_address_that_is_there_is_a_node(form: str) -> None:
-    """D6"""
-    nodes, _left_out = dns.nodes_of("app", ["10.0.0.1", form], unasked)
+def test_unrelated_ipv6_address_is_a_separate_node(form: str) -> None:
+    nodes, _left_out = dns.nodes_of("app", ["10.0.0.1", form], no_prefix_query)
     assert [node.name for node in nodes] == ["app@10.0.0.1", f"app@{form}"]
 
 
 @pytest.mark.parametrize(
-    ("its", "form"),
+    ("network_prefix", "form"),
     [
         ("2001:db8::/32", "2001:db8:a00:1::"),
         ("2001:db8:100::/40", "2001:db8:10a:0:1::"),
@@ -101,15 +99,15 @@ def test_what_is_no_form_of_an_address_that_is_there_is_a_node(form: str) -> Non
         ("2001:db8:122:344::/96", "2001:db8:122:344::a00:1"),
     ],
 )
-def test_a_prefix_of_the_network_is_one_only_where_the_network_says_so(its: str, form: str) -> None:
-    """D6, RFC 7050: without that a host whose own address ends like an IPv4 address would be taken for another."""
-    for known, names in (([prefix(its)], {"app@10.0.0.1"}), ([], {"app@10.0.0.1", f"app@{form}"})):
+def test_network_specific_nat64_prefix_applies_only_if_dns_reports_it(network_prefix: str, form: str) -> None:
+    """RFC 7050. Otherwise a host whose IPv6 address happens to embed an IPv4 address would be merged with another."""
+    for known, names in (([prefix(network_prefix)], {"app@10.0.0.1"}), ([], {"app@10.0.0.1", f"app@{form}"})):
         nodes, _left_out = dns.nodes_of("app", ["10.0.0.1", form], partial(list, known))
         assert {node.name for node in nodes} == names
 
 
-def test_the_prefixes_of_a_network_are_those_of_the_name_that_has_no_ipv6_addresses() -> None:
-    """D6, RFC 7050 section 3"""
+def test_nat64_prefixes_are_derived_from_ipv4only_arpa() -> None:
+    """See RFC 7050 section 3."""
     assert prefixes_in(["2001:db8::c000:aa", "2001:db8:1::192.0.0.171", "2001:db8:2::1"]) == [
         prefix("2001:db8::/96"),
         prefix("2001:db8:1::/96"),
@@ -127,8 +125,8 @@ def test_the_prefixes_of_a_network_are_those_of_the_name_that_has_no_ipv6_addres
         ("::10.0.0.1", "::a00:1"),
     ],
 )
-def test_an_address_has_one_text_on_every_python(given_text: str, text: str) -> None:
-    """K7, RFC 5952"""
+def test_address_has_the_same_canonical_form_on_every_python(given_text: str, text: str) -> None:
+    """See RFC 5952."""
     nodes, _left_out = dns.nodes_of("app", [given_text, text])
     assert [(node.name, node.address) for node in nodes] == [(f"app@{text}", text)]
     assert same_text(given_text) == same_text(text) == text
@@ -144,8 +142,7 @@ def test_an_address_has_one_text_on_every_python(given_text: str, text: str) -> 
         ("1", "2", False),
     ],
 )
-def test_what_two_spellings_have_in_common(one: str, other: str, same: bool) -> None:
-    """K7"""
+def test_host_spellings_are_compared_in_canonical_form(one: str, other: str, same: bool) -> None:
     assert (same_text(one) == same_text(other)) is same
 
 
@@ -159,14 +156,14 @@ def test_what_two_spellings_have_in_common(one: str, other: str, same: bool) -> 
         ("_app._tcp.example.net", None),
     ],
 )
-def test_which_names_are_services_of_kubernetes(query: str, service: str | None) -> None:
+def test_kubernetes_service_name_is_recognized_in_a_query(query: str, service: str | None) -> None:
     assert service_of(query) == service
 
 
 IN_A_POD = ("prod.svc.cluster.local", "svc.cluster.local", "cluster.local", "corp.example")
 
 
-def test_a_bare_service_is_one_of_the_pods_own_namespace() -> None:
+def test_bare_service_name_is_expanded_with_the_namespace_of_the_pod() -> None:
     assert kubernetes_dns.full_name("app", IN_A_POD) == "app.prod.svc.cluster.local"
 
 

@@ -21,7 +21,7 @@ from hypothesis import strategies as st
 
 @pytest.fixture
 def places(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Path]:
-    """Where Erlang looks; the last is the root of an installation to which ``erl`` on the path is a link."""
+    """The three directories in Erlang's search path. The last is the installation that ``erl`` on PATH links to."""
     found = {name: tmp_path / name for name in ("here", "home", "root")}
     for path in found.values():
         path.mkdir()
@@ -48,69 +48,71 @@ def failure(given: str | None = None) -> str:
     return str(caught.value)
 
 
-def test_the_first_file_of_the_three_places_counts(places: dict[str, Path]) -> None:
+def test_first_hosts_file_in_the_search_path_is_used(places: dict[str, Path]) -> None:
     for name in reversed(places):
         write(places[name], f"{name}.test")
         assert hosts_in(None) == [f"{name}.test"]
 
 
-def test_no_file_is_told_with_the_places(places: dict[str, Path]) -> None:
+def test_missing_hosts_file_error_lists_the_searched_paths(places: dict[str, Path]) -> None:
     text = failure()
-    assert all(f"no {path}/.hosts.erlang" in text for path in places.values())
+    assert all(f"{path}/.hosts.erlang" in text for path in places.values())
     assert "config.hosts_file" in text
 
 
-def test_without_erlang_its_root_is_no_place(places: dict[str, Path], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_erlang_root_is_not_searched_if_erl_is_not_on_the_path(
+    places: dict[str, Path], monkeypatch: pytest.MonkeyPatch
+) -> None:
     write(places["root"], "root.test")
     monkeypatch.setenv("PATH", str(places["home"]))
     assert str(places["root"]) not in failure()
 
 
-def test_a_script_called_erl_leads_to_no_root(places: dict[str, Path]) -> None:
+def test_erlang_root_is_not_searched_if_it_has_no_erts_directory(places: dict[str, Path]) -> None:
     (places["root"] / "erts-13.1").rmdir()
     assert str(places["root"]) not in failure()
 
 
-def test_a_file_that_was_named_is_the_only_one(places: dict[str, Path]) -> None:
+def test_configured_hosts_file_replaces_the_search_path(places: dict[str, Path]) -> None:
     write(places["here"], "here.test")
     named = places["home"] / "hosts"
-    assert failure(str(named)).startswith(f"there is no {named}: ")
+    assert failure(str(named)).startswith(f"hosts file not found: tried {named}; ")
     named.write_text("'named.test'.")
     assert hosts_in(str(named)) == ["named.test"]
 
 
-def test_a_file_that_cannot_be_read_hides_those_after_it(places: dict[str, Path]) -> None:
+def test_unreadable_hosts_file_is_an_error_not_skipped(places: dict[str, Path]) -> None:
     (places["here"] / ".hosts.erlang").mkdir()
     write(places["home"], "home.test")
     assert failure() == f"{places['here']}/.hosts.erlang cannot be read: Is a directory"
 
 
-def test_a_nul_character_is_in_no_name_of_a_file() -> None:
-    with pytest.raises(DiscoveryError, match="'a.x00b' is not the name of a file: embedded null"):
+def test_file_name_with_a_nul_character_is_rejected() -> None:
+    with pytest.raises(DiscoveryError, match="'a.x00b' is not a valid file name: embedded null"):
         hosts_in("a\0b")
 
 
-def test_a_pipe_holds_nobody_up(places: dict[str, Path]) -> None:
+def test_fifo_is_rejected_without_blocking(places: dict[str, Path]) -> None:
     os.mkfifo(places["here"] / ".hosts.erlang")
     assert failure().endswith("is not a file")
 
 
 @pytest.mark.parametrize("content", ["", "\n", "% 'a.test'.\n"])
-def test_a_file_without_a_host_is_no_empty_cluster(places: dict[str, Path], content: str) -> None:
+def test_file_without_hosts_is_an_error_not_an_empty_cluster(places: dict[str, Path], content: str) -> None:
     (places["here"] / ".hosts.erlang").write_text(content)
-    assert failure().endswith("names no host")
+    assert failure().endswith("lists no host")
 
 
 @pytest.mark.parametrize(
     ("content", "problem"),
-    [("'a'.\n" * 300_000, "is larger than 1 MiB"), ("", "names 5000 hosts, and 4096 are the most")],
+    [("'a'.\n" * 300_000, "is larger than 1 MiB"), ("", "5000 hosts; the maximum is 4096")],
 )
 def test_a_file_that_is_too_large_is_an_error(places: dict[str, Path], content: str, problem: str) -> None:
     (places["here"] / ".hosts.erlang").write_text(content or "".join(f"h{n}.\n" for n in range(5000)))
     assert problem in failure()
 
 
-def test_atoms_and_strings_with_comments_anywhere() -> None:
+def test_atoms_strings_and_comments_are_parsed() -> None:
     text = (
         "%% coding: latin-1 \xe9\n'a.example.test'. % one\n\n\"b.example.test\"\t.\nc.%\n"
         "'10.0.0.1'. 'fd00::1' .\n'a.example.test'."
@@ -128,28 +130,32 @@ def test_atoms_and_strings_with_comments_anywhere() -> None:
     ("text", "line", "problem"),
     [
         ("'a.test'.\n'b.test'", 2, "the name is not followed by a dot, or is not in quotes"),
-        ("'a.test'.\n'b.te", 2, "expected the name of a host such as 'a.example.net' in quotes"),
+        ("'a.test'.\n'b.te", 2, "expected a quoted host name such as 'a.example.net'"),
         ("a.example.test.", 1, "the name is not followed by a dot, or is not in quotes"),
         ("'a'.'b'.", 1, "the name is not followed by a dot, or is not in quotes"),
-        ("\n\n{127, 0, 0, 1}.", 3, "expected the name of a host such as 'a.example.net' in quotes"),
-        ("''.", 1, "this is not the name of a host"),
-        ("'a b'.", 1, "this is not the name of a host"),
-        ("'app@a.test'.", 1, "this is not the name of a host"),
-        ("'{{ 7 * 7 }}'.", 1, "this is not the name of a host"),
-        # K7: each would make nodes of its own
-        ("'fd00::7'.\n'b'.\n'FD00:0:0:0:0:0:0:7'.", 3, "this is the host of line 1 in another spelling: leave out one"),
-        ("'A.Test'.\n'a.test.'.", 2, "this is the host of line 1 in another spelling: leave out one"),
-        ("[a].", 1, "expected the name of a host such as 'a.example.net' in quotes"),
-        (f"'{'a' * 300}'.", 1, "this is not the name of a host"),
+        ("\n\n{127, 0, 0, 1}.", 3, "expected a quoted host name such as 'a.example.net'"),
+        ("''.", 1, "invalid host name"),
+        ("'a b'.", 1, "invalid host name"),
+        ("'app@a.test'.", 1, "invalid host name"),
+        ("'{{ 7 * 7 }}'.", 1, "invalid host name"),
+        # Each spelling of one host would produce its own set of nodes.
+        (
+            "'fd00::7'.\n'b'.\n'FD00:0:0:0:0:0:0:7'.",
+            3,
+            "duplicates the host on line 1 with a different spelling; remove one of them",
+        ),
+        ("'A.Test'.\n'a.test.'.", 2, "duplicates the host on line 1 with a different spelling; remove one of them"),
+        ("[a].", 1, "expected a quoted host name such as 'a.example.net'"),
+        (f"'{'a' * 300}'.", 1, "invalid host name"),
     ],
 )
-def test_anything_else_is_told_with_its_line(text: str, line: int, problem: str) -> None:
+def test_syntax_error_is_reported_with_its_line_number(text: str, line: int, problem: str) -> None:
     with pytest.raises(DiscoveryError, match=re.escape(f"line {line}: {problem}") + "$"):
         parse(text)
 
 
 @given(st.text(alphabet="'\"ab.%\\ \n@[{,", max_size=40))
-def test_no_text_gives_anything_but_hosts_or_an_error(text: str) -> None:
+def test_arbitrary_text_gives_hosts_or_a_discovery_error(text: str) -> None:
     try:
         hosts = parse(text)
     except DiscoveryError:
@@ -167,7 +173,7 @@ def test_each_name_on_each_host_is_a_node() -> None:
     )
 
 
-def test_a_host_that_gave_no_answer_makes_it_partial() -> None:
+def test_unreachable_host_makes_the_discovery_partial() -> None:
     found = discovery_of({"a.test": [("app", 4001), ("a b", 4002)], "b.test": "no epmd there"})
     assert (found.status, found.names) == (PARTIAL, {"app@a.test"})
     assert found.reasons == (
@@ -176,7 +182,7 @@ def test_a_host_that_gave_no_answer_makes_it_partial() -> None:
     )
 
 
-def test_when_no_host_answers_it_failed() -> None:
+def test_discovery_fails_if_all_hosts_are_unreachable() -> None:
     found = discovery_of({"a.test": "gone", "b.test": "gone"})
     assert (found.status, found.nodes) == (FAILED, ())
     assert found.reasons == ("host a.test: gone", "host b.test: gone")

@@ -15,13 +15,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.encoder 
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import (
-    ANOTHER_SECRET,
     ENCRYPTED,
     FOREIGN,
     MAX_BYTES,
     NAMELESS,
     NO_NAME,
     PLAIN,
+    WRONG_SECRET,
     UnreadableError,
     reader,
 )
@@ -31,7 +31,7 @@ from hypothesis import strategies as st
 
 from tests.harness.effort import assert_cheap
 
-# Of a node of OTP 25 that ran libcluster 3.5.
+# Captured from an OTP 25 node that ran libcluster 3.5.
 CAPTURED = bytes.fromhex("6865617274626561743a3a8374000000016400046e6f6465640010616c706861403132372e302e332e3331")
 SECRET = "a secret of the tests"
 NAME = "app@10.0.0.1"
@@ -59,21 +59,21 @@ plain_node = reader(None)
 secret_node = reader(SECRET)
 
 
-def why_not(node_of: Callable[[bytes], str], packet: bytes) -> str:
+def rejection_reason(node_of: Callable[[bytes], str], packet: bytes) -> str:
     with pytest.raises(UnreadableError) as error:
         node_of(packet)
     return error.value.reason
 
 
-def test_a_captured_packet() -> None:
+def test_captured_libcluster_heartbeat_is_parsed() -> None:
     assert plain_node(CAPTURED) == "alpha@127.0.3.31"
     assert plain_node(CAPTURED).__class__ is str
 
 
-@pytest.mark.parametrize("of_name", [100, 115, 118, 119])
-@pytest.mark.parametrize("of_key", [100, 115, 118, 119])
-def test_each_form_of_atoms(of_key: int, of_name: int) -> None:
-    packet = heartbeat(atom(of_key, "node"), atom(of_name, NAME))
+@pytest.mark.parametrize("name_tag", [100, 115, 118, 119])
+@pytest.mark.parametrize("key_tag", [100, 115, 118, 119])
+def test_every_atom_encoding_is_accepted(key_tag: int, name_tag: int) -> None:
+    packet = heartbeat(atom(key_tag, "node"), atom(name_tag, NAME))
     assert plain_node(packet) == NAME
     assert secret_node(encrypted(packet)) == NAME
 
@@ -81,23 +81,23 @@ def test_each_form_of_atoms(of_key: int, of_name: int) -> None:
 @pytest.mark.parametrize(
     "name", ["a@b", "app@fd00::1", "app@fe80::1%eth0", "my-app_1@a.example.test", "a" * 247 + "@node123"]
 )
-def test_names_of_every_length_and_kind(name: str) -> None:
+def test_short_long_and_ipv6_node_names_are_accepted(name: str) -> None:
     packet = PRELUDE + encode({Atom("node"): Atom(name)})
     assert plain_node(packet) == name
     assert secret_node(encrypted(packet)) == name
 
 
-def test_other_keys_of_a_newer_libcluster_are_no_reason_not_to_hear_it() -> None:
+def test_extra_keys_in_a_heartbeat_are_ignored() -> None:
     assert plain_node(PRELUDE + encode({Atom("node"): Atom(NAME), Atom("since"): (1, [2, b"x"])})) == NAME
 
 
-def test_a_name_that_is_no_text_in_latin_1_is_none() -> None:
-    assert why_not(plain_node, heartbeat(atom(100, "node"), atom(115, "äpp@10.0.0.1"))) == NO_NAME
-    assert why_not(plain_node, heartbeat(atom(119, "node"), atom(119, "äpp@10.0.0.1"))) == NO_NAME
+def test_non_ascii_node_name_is_rejected() -> None:
+    assert rejection_reason(plain_node, heartbeat(atom(100, "node"), atom(115, "äpp@10.0.0.1"))) == NO_NAME
+    assert rejection_reason(plain_node, heartbeat(atom(119, "node"), atom(119, "äpp@10.0.0.1"))) == NO_NAME
 
 
 node = atom(119, "node")
-NAMES_NOBODY = {
+TERMS_WITHOUT_NAME = {
     "no term": b"x" * 9,
     "another version": b"\x82\x74\x00\x00\x00\x00",
     "an empty map": b"\x83\x74\x00\x00\x00\x00",
@@ -131,70 +131,70 @@ NAMES_NOBODY = {
 }
 
 
-@pytest.mark.parametrize("term", NAMES_NOBODY.values(), ids=NAMES_NOBODY)
-def test_a_heartbeat_that_names_nobody(term: bytes) -> None:
+@pytest.mark.parametrize("term", TERMS_WITHOUT_NAME.values(), ids=TERMS_WITHOUT_NAME)
+def test_heartbeat_without_a_valid_name_is_rejected_cheaply(term: bytes) -> None:
     secret = encrypted(PRELUDE + term)
     assert len(secret) <= MAX_BYTES
-    assert assert_cheap(lambda: why_not(plain_node, PRELUDE + term), seconds=0.1) == NO_NAME
-    assert assert_cheap(lambda: why_not(secret_node, secret), seconds=0.1) == NO_NAME
+    assert assert_cheap(lambda: rejection_reason(plain_node, PRELUDE + term), seconds=0.1) == NO_NAME
+    assert assert_cheap(lambda: rejection_reason(secret_node, secret), seconds=0.1) == NO_NAME
 
 
-def test_an_erlang_without_a_name() -> None:
+def test_heartbeat_from_an_unnamed_vm_is_rejected() -> None:
     packet = heartbeat(atom(100, "node"), atom(100, "nonode@nohost"))
-    assert why_not(plain_node, packet) == NAMELESS
-    assert why_not(secret_node, encrypted(packet)) == NAMELESS
+    assert rejection_reason(plain_node, packet) == NAMELESS
+    assert rejection_reason(secret_node, encrypted(packet)) == NAMELESS
 
 
 @pytest.mark.parametrize(
     "packet", [b"", b"x", b"HEARTBEAT::", b"heartbeat:", bytes(15), bytes(32), bytes(49), bytes(4096)]
 )
-def test_what_is_no_heartbeat(packet: bytes) -> None:
-    assert why_not(plain_node, packet) == FOREIGN
-    assert why_not(secret_node, packet) == FOREIGN
+def test_packet_that_is_not_a_heartbeat_is_reported_as_foreign(packet: bytes) -> None:
+    assert rejection_reason(plain_node, packet) == FOREIGN
+    assert rejection_reason(secret_node, packet) == FOREIGN
 
 
-def test_plain_and_encrypted_are_told_apart_and_neither_passes_for_the_other() -> None:
-    assert why_not(plain_node, encrypted(CAPTURED)) == ENCRYPTED
-    assert why_not(secret_node, CAPTURED) == PLAIN
-    # Also where its length could be that of an encrypted one.
+def test_mismatch_between_encryption_and_secret_is_reported() -> None:
+    assert rejection_reason(plain_node, encrypted(CAPTURED)) == ENCRYPTED
+    assert rejection_reason(secret_node, CAPTURED) == PLAIN
+    # Also if the plain packet's length is a multiple of the AES block size.
     name = f"app@{'h' * 35}"
-    sixteenfold = PRELUDE + encode({Atom("node"): Atom(name)})
-    assert len(sixteenfold) % 16 == 0
-    assert plain_node(sixteenfold) == name
-    assert why_not(secret_node, sixteenfold) == PLAIN
+    block_sized = PRELUDE + encode({Atom("node"): Atom(name)})
+    assert len(block_sized) % 16 == 0
+    assert plain_node(block_sized) == name
+    assert rejection_reason(secret_node, block_sized) == PLAIN
 
 
-def test_too_long_is_no_heartbeat() -> None:
+def test_oversized_heartbeat_is_rejected() -> None:
     longest = PRELUDE + encode({Atom("node"): Atom(NAME), Atom("more"): bytes(MAX_BYTES - 48)})
     assert len(longest) == MAX_BYTES
     assert plain_node(longest) == NAME
     longer = PRELUDE + encode({Atom("node"): Atom(NAME), Atom("more"): bytes(MAX_BYTES - 47)})
-    assert why_not(plain_node, longer) == FOREIGN
+    assert rejection_reason(plain_node, longer) == FOREIGN
 
 
-def test_a_wrong_secret_is_never_more_than_that() -> None:
-    # One of 256 keys or so gives a right padding.
+def test_wrong_secret_is_always_reported_as_a_decryption_failure() -> None:
+    # About one wrong key in 256 produces valid padding.
     for number in range(2000):
         packet = encrypted(CAPTURED, f"wrong {number}", struct.pack(">QQ", number, number))
-        assert why_not(secret_node, packet) == ANOTHER_SECRET
+        assert rejection_reason(secret_node, packet) == WRONG_SECRET
 
 
 @pytest.mark.parametrize(
     "pad", [bytes(5), b"\x11" * 5, b"\x01\x02\x03\x04\x06", b"\xff" * 5], ids=lambda pad: pad.hex()
 )
-def test_bad_padding(pad: bytes) -> None:
+def test_bad_padding_is_reported_as_a_decryption_failure(pad: bytes) -> None:
     assert len(CAPTURED + pad) % 16 == 0
-    assert why_not(secret_node, encrypted(CAPTURED, pad=pad)) == ANOTHER_SECRET
+    assert rejection_reason(secret_node, encrypted(CAPTURED, pad=pad)) == WRONG_SECRET
 
 
-def test_a_secret_that_is_no_text_is_said_and_not_shown() -> None:
+def test_unencodable_secret_is_rejected_without_being_shown() -> None:
     with pytest.raises(OptionError, match="config.secret: cannot be encoded in UTF-8") as error:
         reader("hidden\ud800")
     assert "hidden" not in str(error.value)
     assert error.value.__suppress_context__
 
 
-def test_a_secret_beyond_ascii_is_its_utf_8() -> None:
+def test_non_ascii_secret_is_encoded_as_utf_8() -> None:
     assert (
         reader("gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")(
             encrypted(CAPTURED, "gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")
@@ -203,7 +203,7 @@ def test_a_secret_beyond_ascii_is_its_utf_8() -> None:
     )
 
 
-def names_or_says_why(packet: bytes) -> None:
+def assert_parsed_or_rejected(packet: bytes) -> None:
     def read() -> None:
         for node_of in (plain_node, secret_node):
             with contextlib.suppress(UnreadableError):
@@ -216,12 +216,12 @@ def names_or_says_why(packet: bytes) -> None:
 @given(st.binary(max_size=MAX_BYTES + 1))
 @example(CAPTURED)
 def test_any_bytes_name_a_node_or_are_unreadable(data: bytes) -> None:
-    names_or_says_why(data)
-    names_or_says_why(PRELUDE + data)
-    names_or_says_why(PRELUDE + b"\x83" + data)
-    names_or_says_why(heartbeat(node, data))
-    names_or_says_why(encrypted(PRELUDE + b"\x83" + data))
-    names_or_says_why(encrypted(data))
+    assert_parsed_or_rejected(data)
+    assert_parsed_or_rejected(PRELUDE + data)
+    assert_parsed_or_rejected(PRELUDE + b"\x83" + data)
+    assert_parsed_or_rejected(heartbeat(node, data))
+    assert_parsed_or_rejected(encrypted(PRELUDE + b"\x83" + data))
+    assert_parsed_or_rejected(encrypted(data))
 
 
 @settings(deadline=None)
@@ -232,7 +232,7 @@ def test_a_damaged_heartbeat_names_a_node_or_is_unreadable(data: st.DataObject) 
         for _hit in range(data.draw(st.integers(1, 4))):
             at = data.draw(st.integers(0, len(damaged)))
             damaged[at : at + data.draw(st.integers(0, 3))] = data.draw(st.binary(max_size=3))
-        names_or_says_why(bytes(damaged))
+        assert_parsed_or_rejected(bytes(damaged))
 
 
 @settings(deadline=None)
@@ -246,9 +246,9 @@ def test_every_name_survives_encryption(name: str, iv: bytes) -> None:
     assert secret_node(encrypted(packet, iv=iv)) == name
 
 
-def test_a_hostile_packet_is_cheap() -> None:
+def test_malformed_packets_are_cheap_to_parse() -> None:
     chance = random.Random(7)
-    packets = [PRELUDE + term for term in NAMES_NOBODY.values()]
+    packets = [PRELUDE + term for term in TERMS_WITHOUT_NAME.values()]
     packets += [heartbeat(node, atom(119, f"a{number}@{'h' * 200}")) for number in range(100)]
     packets += [chance.randbytes(MAX_BYTES) for _number in range(100)]
 

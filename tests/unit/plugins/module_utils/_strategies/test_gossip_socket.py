@@ -16,8 +16,8 @@ def channel(**config: object) -> Channel:
 @pytest.mark.parametrize(
     ("config", "text"),
     [
-        ({}, "multicast group 233.252.1.32, port 45892, the system's choice of interface"),
-        ({"if_addr": "0.0.0.0", "multicast_if": "0.0.0.0", "multicast_ttl": 0}, "the system's choice of interface"),
+        ({}, "multicast group 233.252.1.32, port 45892, default interface"),
+        ({"if_addr": "0.0.0.0", "multicast_if": "0.0.0.0", "multicast_ttl": 0}, "default interface"),
         ({"multicast_addr": "239.1.1.1", "port": 4000}, "multicast group 239.1.1.1, port 4000"),
         ({"multicast_if": "10.0.0.1", "multicast_ttl": 255}, "interface 10.0.0.1"),
         ({"if_addr": "10.0.0.1"}, "interface 10.0.0.1"),
@@ -28,7 +28,7 @@ def channel(**config: object) -> Channel:
         ),
     ],
 )
-def test_where_it_listens(config: dict[str, object], text: str) -> None:
+def test_options_determine_the_listening_address_and_interface(config: dict[str, object], text: str) -> None:
     assert text in str(channel(**config))
 
 
@@ -49,7 +49,7 @@ def test_where_it_listens(config: dict[str, object], text: str) -> None:
         ({"multicast_if": "fe80::1"}, "config.multicast_if", "'fe80::1' is not an IPv4 address"),
         ({"if_addr": "::"}, "config.if_addr", "'::' is not an IPv4 address"),
         ({"if_addr": "127.1"}, "config.if_addr", "'127.1' is not an IPv4 address"),
-        ({"if_addr": "10.0.0.1", "multicast_if": "10.0.0.2"}, "config.if_addr", "is not config.multicast_if: give one"),
+        ({"if_addr": "10.0.0.1", "multicast_if": "10.0.0.2"}, "config.if_addr", "differs from config.multicast_if"),
         ({"broadcast_only": True}, "config.multicast_addr", "'233.252.1.32' is a multicast group, which does not work"),
         (
             {"broadcast_only": True, "multicast_addr": "10.0.0.255", "if_addr": "10.0.0.1"},
@@ -64,7 +64,7 @@ def test_where_it_listens(config: dict[str, object], text: str) -> None:
         ({"node_basename": "app"}, "config.node_basename", "is not an option of 'gossip'"),
     ],
 )
-def test_what_is_wrong_is_said(config: dict[str, object], option: str, text: str) -> None:
+def test_invalid_option_is_rejected_by_name(config: dict[str, object], option: str, text: str) -> None:
     with pytest.raises(OptionError) as error:
         channel(**config)
     assert error.value.option == option

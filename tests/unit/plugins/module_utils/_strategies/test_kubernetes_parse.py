@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Payloads of Kubernetes -> nodes. What an API server really sends is in tests/system; here is what it may send."""
+"""Parsing Kubernetes payloads, including unusual ones, into nodes. tests/system covers a real API server."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
     Naming,
-    Unnamed,
+    NamingError,
     parse,
 )
 from hypothesis import given, settings
@@ -42,13 +42,13 @@ def nodes(lookup: str, *items: Any, mode: str = "ip", service_name: str | None =
         ({"ready": False, "serving": True, "terminating": True}, "terminating"),
         ({"ready": True, "serving": True, "terminating": True}, "terminating"),
         ({"ready": True, "terminating": None}, "ready"),
-        # K12: what a Service with publishNotReadyAddresses has for a pod that is not ready, and for one that leaves
+        # What a Service with publishNotReadyAddresses reports for a not-ready pod and for a terminating pod.
         ({"ready": True, "serving": False, "terminating": False}, "not_ready"),
         ({"ready": True, "serving": False, "terminating": True}, "terminating"),
         ({"serving": True}, "ready"),
     ],
 )
-def test_conditions_of_an_endpoint(conditions: Any, state: str) -> None:
+def test_endpoint_conditions_determine_the_node_state(conditions: Any, state: str) -> None:
     one = {**endpoint("10.0.0.1", namespace=NS), "conditions": conditions}
     found, _reasons = nodes("endpoint_slices", endpoint_slice("a", [one], namespace=NS))
     assert [node.state for node in found] == [state]
@@ -64,41 +64,41 @@ def test_conditions_of_an_endpoint(conditions: Any, state: str) -> None:
         (None, "not_ready"),
     ],
 )
-def test_conditions_of_a_pod(conditions: Any, state: str) -> None:
+def test_pod_conditions_determine_the_node_state(conditions: Any, state: str) -> None:
     one = pod("a", "10.0.0.1", namespace=NS)
     one["status"]["conditions"] = conditions
     found, _reasons = nodes("pods", one)
     assert [node.state for node in found] == [state]
 
 
-def test_what_is_no_node() -> None:
+def test_finished_pods_and_pods_without_address_are_skipped() -> None:
     items = [pod(phase, "10.0.0.1", namespace=NS, phase=phase) for phase in ("Failed", "Succeeded")]
     items += [pod("pending", namespace=NS), pod("gone", "10.0.0.2", namespace=NS, phase="Failed", terminating=True)]
     assert nodes("pods", *items) == ([], [])
 
 
-class TestAPodThatWaitsForItsAddress:
-    """A StatefulSet's pod that finds no room, volume or image keeps its name, and its data."""
+class TestPodWithoutAddress:
+    """A StatefulSet pod that waits for a Node, volume or image keeps its name and its data."""
 
     @pytest.mark.parametrize(("terminating", "state"), [(False, "not_ready"), (True, "terminating")])
-    def test_is_a_node_if_its_name_needs_none(self, terminating: bool, state: str) -> None:
+    def test_pod_is_a_node_in_hostname_mode(self, terminating: bool, state: str) -> None:
         one = pod("a-0", hostname="a-0", namespace=NS, phase="Pending", ready=False, terminating=terminating)
         found, problems = nodes("pods", one, mode="hostname", service_name="a")
         assert [node[:3] for node in found] == [("app@a-0.a.prod.svc.cluster.local", None, state)]
         assert problems == []
 
     @pytest.mark.parametrize("mode", ["ip", "dns"])
-    def test_is_none_if_its_name_has_it(self, mode: str) -> None:
+    def test_pod_is_skipped_if_its_name_needs_the_address(self, mode: str) -> None:
         one = pod("a-0", hostname="a-0", namespace=NS, phase="Pending", ready=False)
         assert nodes("pods", one, mode=mode, service_name="a") == ([], [])
 
-    def test_is_none_once_it_has_ended(self) -> None:
+    def test_failed_pod_is_skipped_in_hostname_mode(self) -> None:
         one = pod("a-0", hostname="a-0", namespace=NS, phase="Failed")
         assert nodes("pods", one, mode="hostname", service_name="a") == ([], [])
 
 
 @pytest.mark.parametrize("nothing", [None, []])
-def test_empty_objects(nothing: Any) -> None:
+def test_empty_objects_give_no_nodes_and_no_problems(nothing: Any) -> None:
     assert nodes("endpoints", {**endpoints("a", namespace=NS), "subsets": nothing}) == ([], [])
     assert nodes("endpoints", {**endpoints("a", namespace=NS), "subsets": [{"addresses": nothing}]}) == ([], [])
     assert nodes("endpoint_slices", endpoint_slice("a", nothing, namespace=NS)) == ([], [])
@@ -118,7 +118,7 @@ def test_a_pod_that_two_services_select_is_one_node() -> None:
     assert [node.name for node in found] == ["app@a.x.prod.svc.cluster.local"]
 
 
-def test_the_families_of_different_pods_stay_apart() -> None:
+def test_ipv6_only_pod_is_kept_beside_a_dual_stack_pod() -> None:
     slices = [
         endpoint_slice(
             "v6", [endpoint(f"fd00::{n}", f"a-{n}", namespace=NS) for n in (1, 2)], namespace=NS, family="IPv6"
@@ -129,7 +129,7 @@ def test_the_families_of_different_pods_stay_apart() -> None:
     assert [node.name for node in found] == ["app@10.0.0.1", "app@fd00::2"]
 
 
-def test_two_families_of_something_that_is_no_pod() -> None:
+def test_dual_stack_target_that_is_not_a_pod_is_one_node() -> None:
     target = {"kind": "Node", "name": "worker-1", "uid": "1"}
     slices = [
         endpoint_slice(ip, [{**endpoint(ip, namespace=NS), "targetRef": target}], namespace=NS, family=family)
@@ -152,10 +152,10 @@ def test_reasons_are_counted_not_repeated() -> None:
     one = endpoint_slice("a", [endpoint(f"10.0.0.{n}", f"a-{n}", namespace=NS) for n in range(50)], namespace=NS)
     found, problems = nodes("endpoint_slices", one, mode="hostname", service_name="chat")
     assert found == []
-    assert problems == ["mode 'hostname' needs a hostname, and there is none: prod/a-0 and 49 more"]
+    assert problems == ["mode 'hostname' needs a hostname, but the pod or endpoint has none: prod/a-0 and 49 more"]
 
 
-def test_a_slice_without_a_service_in_mode_hostname() -> None:
+def test_hostname_mode_needs_a_service_name() -> None:
     one = endpoint_slice("a", [endpoint("10.0.0.1", hostname="a", namespace=NS)], namespace=NS)
     assert "neither config.service_name nor label" in nodes("endpoint_slices", one, mode="hostname")[1][0]
     found, _reasons = nodes("endpoint_slices", one, mode="hostname", service_name="chat")
@@ -163,8 +163,7 @@ def test_a_slice_without_a_service_in_mode_hostname() -> None:
 
 
 @pytest.mark.parametrize("ip", ["", "example.net", "10.0.0.1\n", "{{ 1 }}", None, 5])
-def test_what_is_no_address(ip: Any) -> None:
-    """K8: nor does it cost the one behind it."""
+def test_invalid_address_is_reported_and_the_next_endpoint_is_kept(ip: Any) -> None:
     one = endpoint_slice("a", [endpoint(ip, namespace=NS), endpoint("10.0.0.2", namespace=NS)], namespace=NS)
     found, problems = nodes("endpoint_slices", one)
     assert [node.name for node in found] == ["app@10.0.0.2"]
@@ -172,8 +171,8 @@ def test_what_is_no_address(ip: Any) -> None:
 
 
 @pytest.mark.parametrize("hostname", ["a b", "{{ 1 }}", "a@b", {"a": 1}, "x" * 250])
-def test_a_hostname_that_no_node_can_have(hostname: Any) -> None:
-    with pytest.raises(Unnamed, match="is not a node name"):
+def test_invalid_hostname_is_rejected(hostname: Any) -> None:
+    with pytest.raises(NamingError, match="is not a node name"):
         naming("hostname", "chat").name("10.0.0.1", NS, hostname, None)
 
 
@@ -182,7 +181,7 @@ ANYTHING = st.recursive(
     lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=5), inner, max_size=3),
     max_leaves=5,
 )
-SOUND = {
+VALID_OBJECTS = {
     "pods": pod("a", "10.0.0.1", namespace=NS, labels={"a": "b"}, hostname="a"),
     "endpoints": endpoints("a", [address("10.0.0.1", "a", namespace=NS, hostname="a")], namespace=NS),
     "endpoint_slices": endpoint_slice("a", [endpoint("10.0.0.1", "a", namespace=NS)], namespace=NS, service="a"),
@@ -191,7 +190,7 @@ SOUND = {
 
 @st.composite
 def damaged(draw: st.DrawFn, value: Any) -> Any:
-    """The value with one part of it, at any depth, replaced by anything."""
+    """Replace one part of the value, at any depth, with arbitrary JSON."""
     if isinstance(value, dict) and value and draw(st.booleans()):
         key = draw(st.sampled_from(sorted(value)))
         return {**value, key: draw(damaged(value[key]))}
@@ -200,12 +199,12 @@ def damaged(draw: st.DrawFn, value: Any) -> Any:
     return draw(ANYTHING)
 
 
-@pytest.mark.parametrize("lookup", sorted(SOUND))
+@pytest.mark.parametrize("lookup", sorted(VALID_OBJECTS))
 @pytest.mark.parametrize("mode", ["ip", "dns", "hostname"])
 @settings(max_examples=2 * settings().max_examples)
 @given(data=st.data())
 def test_no_payload_breaks_the_parser(lookup: str, mode: str, data: st.DataObject) -> None:
-    item = data.draw(damaged(SOUND[lookup]))
+    item = data.draw(damaged(VALID_OBJECTS[lookup]))
     for node in nodes(lookup, item, mode=mode, service_name="chat")[0]:
         assert node.name.startswith("app@")
         assert node.address == "10.0.0.1" or (node.address is None and (lookup, mode) == ("pods", "hostname"))

@@ -15,14 +15,13 @@ def test_each_name_is_a_node_of_this_host() -> None:
     assert left_out == []
 
 
-def test_a_name_that_no_node_can_have_is_told() -> None:
+def test_invalid_node_name_is_skipped_with_a_reason() -> None:
     nodes, left_out = local_epmd.nodes_of("here", "127.0.0.1", [("app", 4001), ("{{ 7 * 7 }}", 4002)])
     assert [node.name for node in nodes] == ["app@here"]
     assert left_out == ["epmd: '{{ 7 * 7 }}@here' is not a node name such as 'app@10.0.0.1'"]
 
 
-def test_a_name_that_is_there_twice_is_two_nodes() -> None:
-    """D2"""
+def test_duplicate_name_gives_one_node_and_a_reason() -> None:
     nodes, left_out = local_epmd.nodes_of("here", "127.0.0.1", [("app", 4002), ("app", 4001)])
     assert [(node.name, node.attributes) for node in nodes] == [("app@here", {"port": 4001})]
-    assert left_out == ["epmd: 2 nodes share the name 'app', and nodes with one name count as one node"]
+    assert left_out == ["epmd: 2 nodes share the name 'app', so they would count as one node"]

@@ -50,14 +50,14 @@ def test_an_entry_is_an_address_and_may_have_a_port(entry: str, spec: str) -> No
         " ",
     ],
 )
-def test_anything_else_is_an_error_that_says_where(entry: str) -> None:
+def test_invalid_entry_is_rejected_with_its_index(entry: str) -> None:
     with pytest.raises(OptionError) as error:
         specs(["10.0.0.53", entry])
     assert error.value.option == "config.nameservers[1]"
     assert repr(entry) in str(error.value)
 
 
-def test_each_attempt_starts_with_the_next() -> None:
+def test_each_attempt_starts_with_the_next_nameserver() -> None:
     entries = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
     assert [specs(entries, attempt)[0] for attempt in range(4)] == [
         "10.0.0.1:53",
@@ -68,7 +68,7 @@ def test_each_attempt_starts_with_the_next() -> None:
     assert specs(entries, 1) == ["10.0.0.2:53", "10.0.0.3:53", "10.0.0.1:53"]
 
 
-def test_without_the_option_those_of_the_machine_are_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_resolv_conf_is_used_if_no_nameserver_is_configured(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     file = tmp_path / "resolv.conf"
     file.write_text("nameserver 10.0.0.1\nnameserver fd00::1\n")
     monkeypatch.setattr(nameservers, "RESOLV_CONF", file)
@@ -78,7 +78,7 @@ def test_without_the_option_those_of_the_machine_are_asked(tmp_path: Path, monke
 @pytest.mark.parametrize(
     "text", ["", "# nameserver 10.0.0.1\n", "search example.test\n", "nameserver\n", "nameserver foo\n", None]
 )
-def test_a_machine_without_a_nameserver_discovers_nothing(
+def test_resolv_conf_without_nameserver_is_an_error(
     text: str | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     file = tmp_path / "resolv.conf"
@@ -101,9 +101,7 @@ def test_a_machine_without_a_nameserver_discovers_nothing(
         ("nameserver 10.0.0.1\n", []),
     ],
 )
-def test_the_last_search_list_counts(
-    text: str, domains: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_last_search_line_wins(text: str, domains: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "resolv.conf").write_text(text)
     monkeypatch.setattr(nameservers, "RESOLV_CONF", tmp_path / "resolv.conf")
     assert search_domains() == domains

@@ -24,7 +24,7 @@ from hypothesis import strategies as st
 
 
 def container(number: int = 1, **fields: Any) -> dict[str, Any]:
-    """What Rancher 1.6 says of a container, save what nobody reads."""
+    """Build a container as Rancher 1.6 reports it, without the fields that discovery ignores."""
     ip = f"10.42.0.{number}"
     return {
         "name": f"chat-app-{number}",
@@ -62,26 +62,22 @@ def test_each_container_is_a_node_at_its_first_address() -> None:
     )
 
 
-def test_containers_that_share_an_address_are_no_single_node() -> None:
-    """D2: such as those in the network of their host."""
+def test_containers_that_share_an_address_make_the_discovery_partial() -> None:
+    """Containers on the host network share an address."""
     found = read(container(1), container(2, ips=["10.42.0.1"]), container(3, ips=["10.42.0.1"], state="stopping"))
     assert (found.status, found.names) == (PARTIAL, {"app@10.42.0.1"})
-    assert found.reasons == (
-        "2 containers have the address of 'app@10.42.0.1', and nodes with one name count as one node",
-    )
+    assert found.reasons == ("2 containers have the address of 'app@10.42.0.1', so they would count as one node",)
 
 
 @pytest.mark.parametrize("first_is_new", [True, False])
-def test_a_container_that_goes_does_not_hide_the_one_that_got_its_address(first_is_new: bool) -> None:
-    """K4, of another source: whatever the order."""
+def test_stopping_container_does_not_hide_a_new_container_with_its_address(first_is_new: bool) -> None:
     old, new = container(1, state="stopping"), container(2, ips=["10.42.0.1"])
     found = read(*((new, old) if first_is_new else (old, new)))
     assert found.status == COMPLETE
     assert [(node.state, node.attributes["uuid"]) for node in found.nodes] == [("ready", "c2")]
 
 
-def test_an_address_has_one_text() -> None:
-    """K7"""
+def test_address_is_converted_to_canonical_form() -> None:
     assert read(container(1, ips=["FD00:0:0:0:0:0:0:7"])).names == {"app@fd00::7"}
 
 
@@ -103,12 +99,12 @@ def test_without_a_basename_the_address_is_the_name() -> None:
         ("stopping", "healthy", "terminating"),
     ],
 )
-def test_the_state_of_a_container_is_that_of_its_node(state: str, health: str | None, expected: str) -> None:
+def test_container_state_determines_the_node_state(state: str, health: str | None, expected: str) -> None:
     found = read(container(1, state=state, health_state=health))
     assert (found.status, [node.state for node in found.nodes]) == (COMPLETE, [expected])
 
 
-def test_a_stopped_container_is_no_node() -> None:
+def test_stopped_container_is_skipped() -> None:
     found = read(container(1), container(2, state="stopped"), container(3, state="stopped", ips=None))
     assert (found.status, found.names) == (COMPLETE, {"app@10.42.0.1"})
 
@@ -127,7 +123,7 @@ def test_a_stopped_container_is_no_node() -> None:
         (["fe80::1%e@b"], "'fe80::1%e@b' is not an address"),
     ],
 )
-def test_a_container_without_an_address_leaves_doubt(ips: list[str] | None, problem: str) -> None:
+def test_container_without_usable_address_makes_the_discovery_partial(ips: list[str] | None, problem: str) -> None:
     found = read(container(1), container(2, ips=ips))
     assert (found.status, found.names) == (PARTIAL, {"app@10.42.0.1"})
     assert len(found.reasons) == 1
@@ -150,9 +146,9 @@ def test_a_container_without_an_address_leaves_doubt(ips: list[str] | None, prob
         {"containers": {}},
         {"containers": "chat-app-1"},
         {"containers": {"chat-app-1": container(1)}},
-        # The metadata service's version 2015-07-25 has the names alone
+        # Version 2015-07-25 of the metadata service lists only names.
         {"containers": ["chat-app-1"]},
-        # Whoever asks runs
+        # The calling container is running, so this cannot be valid.
         {"containers": [container(1, state="stopped"), container(2, state="stopped")]},
         {"containers": [container(1), None]},
         {"containers": [container(1, state=None)]},
@@ -164,8 +160,8 @@ def test_a_container_without_an_address_leaves_doubt(ips: list[str] | None, prob
         {"containers": [container(1, name={"a": 1})]},
     ],
 )
-def test_an_answer_of_another_shape_is_an_error(service: Any) -> None:
-    with pytest.raises(DiscoveryError, match="^the answer"):
+def test_malformed_response_is_an_error(service: Any) -> None:
+    with pytest.raises(DiscoveryError, match="^the response"):
         parse("app", service)
 
 
@@ -180,7 +176,7 @@ _JSON = st.recursive(
 
 
 @given(_JSON)
-def test_no_answer_brings_anything_but_nodes_or_an_error(service: Any) -> None:
+def test_arbitrary_json_gives_nodes_or_a_discovery_error(service: Any) -> None:
     try:
         found = parse("app", service)
     except DiscoveryError:
@@ -207,7 +203,7 @@ def test_no_answer_brings_anything_but_nodes_or_an_error(service: Any) -> None:
         "http://ä",
     ],
 )
-def test_a_host_that_is_no_url_is_told(host: str) -> None:
+def test_host_that_is_not_an_http_url_is_rejected(host: str) -> None:
     source = source_of({"topology": "chat", "strategy": "rancher", "config": {"host": host}})
     with pytest.raises(OptionError, match=re.escape(f"config.host: {host!r} is not a URL")):
         discover(source)
@@ -220,7 +216,7 @@ def test_a_password_in_the_url_is_refused_and_not_shown() -> None:
     assert "secret" not in str(caught.value)
 
 
-def test_containers_that_are_not_ready_are_connected_unless_told_otherwise() -> None:
+def test_not_ready_containers_are_included_by_default() -> None:
     def policy(**config: Any) -> bool:
         params = {"strategy": "rancher", "config": {"node_basename": "app", **config}}
         return topology_of(params).policy.include_not_ready

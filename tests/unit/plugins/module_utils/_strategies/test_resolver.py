@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a response is taken for: records, an alias, an honest nothing, or nothing at all."""
+"""Interpreting DNS responses as records, an alias, a valid empty answer, or a failure."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ CONFIG = {"nameservers": ["127.0.0.1:1"], "port": 53, "timeout": 1.0, "tcp": Fal
 
 
 def response(*answer: str, authority: str = "", additional: str = "", flags: int = 0, rcode: str = "NOERROR"):
-    """:param answer: lines ``owner TYPE rdata``."""
+    """Build a response to QUERY from records written as ``owner TYPE rdata``."""
     message = dns.message.make_response(QUERY)
     message.flags |= flags
     message.set_rcode(dns.rcode.from_text(rcode))
@@ -57,7 +57,7 @@ def interpret(message: dns.message.Message) -> RecordsAnswer | Alias:
 
 
 def addresses(answer: object) -> list[str]:
-    """In order, since who writes a message shuffles its records."""
+    """Return the answer's addresses sorted, because dnspython shuffles records when it writes a message."""
     assert isinstance(answer, RecordsAnswer)
     return sorted(answer.records)
 
@@ -78,17 +78,17 @@ def test_an_alias_is_followed_inside_the_response() -> None:
 
 
 def records(given: dns.message.QueryMessage) -> RecordsAnswer:
-    """What is no alias."""
+    """Interpret a response that must not end at an alias."""
     answer = interpret(given)
     assert isinstance(answer, RecordsAnswer)
     return answer
 
 
-def test_an_alias_without_its_records_is_asked_for() -> None:
+def test_alias_without_records_is_returned_for_a_further_query() -> None:
     assert interpret(response("app.example.test CNAME a.other.")) == Alias("a.other.", 30)
 
 
-def test_records_of_another_name_are_none() -> None:
+def test_records_of_another_name_are_ignored() -> None:
     assert records(response("other.test A 10.0.0.9", flags=dns.flags.AA)).records == ()
 
 
@@ -101,14 +101,14 @@ def test_records_of_another_name_are_none() -> None:
     ],
     ids=["authoritative", "recursive", "SOA"],
 )
-def test_no_data_from_one_who_knows_is_an_honest_nothing(given: dns.message.QueryMessage) -> None:
+def test_empty_response_from_a_competent_server_is_a_valid_empty_answer(given: dns.message.QueryMessage) -> None:
     assert records(given).records == ()
 
 
 @pytest.mark.parametrize(
     ("given", "reason"),
     [
-        (response(rcode="NXDOMAIN", flags=dns.flags.AA), "NXDOMAIN: the name does not exist there"),
+        (response(rcode="NXDOMAIN", flags=dns.flags.AA), "NXDOMAIN: the name does not exist"),
         (response(rcode="SERVFAIL"), "SERVFAIL: "),
         (response(rcode="REFUSED"), "REFUSED: "),
         (response(rcode="FORMERR"), "FORMERR: "),
@@ -124,19 +124,19 @@ def test_no_data_from_one_who_knows_is_an_honest_nothing(given: dns.message.Quer
         ),
     ],
 )
-def test_everything_else_tells_nothing(given: dns.message.QueryMessage, reason: str) -> None:
+def test_error_referral_or_alias_loop_is_a_failure(given: dns.message.QueryMessage, reason: str) -> None:
     with pytest.raises(NameserverError, match=reason):
         interpret(given)
 
 
-def test_addresses_that_come_along_are_kept_ipv4_first() -> None:
+def test_additional_addresses_are_kept_ipv4_first() -> None:
     given = response(
         "app.example.test A 10.0.0.1", additional="b.test AAAA fd00::1\nb.test A 10.0.0.3\nb.test A 10.0.0.2"
     )
     assert records(given).addresses == {"b.test.": ["10.0.0.2", "10.0.0.3", "fd00::1"]}
 
 
-def test_the_least_time_to_live_is_that_of_the_discovery() -> None:
+def test_discovery_has_the_lowest_ttl_of_its_answers() -> None:
     given = [response("app.example.test A 10.0.0.1"), response(flags=dns.flags.AA)]
     answers = [records(one) for one in given]
     assert answers[0].ttl == 30
@@ -144,7 +144,7 @@ def test_the_least_time_to_live_is_that_of_the_discovery() -> None:
 
 
 @given(st.data())
-def test_a_damaged_message_is_a_message_or_a_reason(data: st.DataObject) -> None:
+def test_damaged_message_is_parsed_or_rejected(data: st.DataObject) -> None:
     good = response("app.example.test A 10.0.0.1", "app.example.test A 10.0.0.2", flags=dns.flags.AA).to_wire()
     wire = bytearray(good)
     for _change in range(data.draw(st.integers(0, 4))):
@@ -210,7 +210,7 @@ NODE = Node("app@10.0.0.1", "10.0.0.1")
         ((), [], ["0.0.0.0"], "failed"),
     ],
 )
-def test_a_doubt_is_never_complete(
+def test_discovery_with_any_reason_is_never_complete(
     reasons: tuple[str, ...], nodes: list[Node], left_out: list[str], status: str
 ) -> None:
     found = QueryResult({}, reasons).discovery(nodes, left_out)
@@ -219,7 +219,7 @@ def test_a_doubt_is_never_complete(
 
 
 @pytest.mark.parametrize("query", ["a..b", "x" * 64, ".".join(["x" * 60] * 5), "\\300.test"])
-def test_what_is_no_domain_name_is_said(query: str) -> None:
+def test_invalid_domain_name_is_rejected(query: str) -> None:
     with pytest.raises(OptionError, match="config.query: .* is not a domain name"):
         resolver.query_records(CONFIG, 0, "config.query", query, ["A"])
 
@@ -235,7 +235,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 """
 
 
-def test_a_missing_dnspython_is_said() -> None:
+def test_missing_dnspython_is_reported_with_the_install_command() -> None:
     code = f"""
 sys.modules["dns"] = None
 {_DISCOVER}
@@ -244,12 +244,12 @@ try:
 except Exception as error:
     print(type(error).__name__, str(error), "Traceback" in error.traceback)
 """
-    told = _run(code).strip()
-    assert told.startswith("MissingLibraryError the Python library dnspython>=2.1 is missing")
-    assert told.endswith(f"{sys.executable} -m pip install 'dnspython>=2.1' True")
+    error_text = _run(code).strip()
+    assert error_text.startswith("MissingLibraryError the Python library dnspython>=2.1 is missing")
+    assert error_text.endswith(f"{sys.executable} -m pip install 'dnspython>=2.1' True")
 
 
-def test_no_other_strategy_pays_for_dnspython() -> None:
+def test_static_strategy_does_not_import_dnspython() -> None:
     code = f"""
 {_DISCOVER}
 discover(source_of({{"strategy": "static", "config": {{"nodes": ["app@a"]}}}}))

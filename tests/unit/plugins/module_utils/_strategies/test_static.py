@@ -14,7 +14,7 @@ def read(nodes: object) -> Discovery:
     return discover(source_of({"topology": "chat", "strategy": "static", "config": {"nodes": nodes}}))
 
 
-def test_a_name_is_a_node_that_is_reached_at_its_host() -> None:
+def test_address_defaults_to_the_host_in_the_name() -> None:
     found = read(["app@10.0.0.1", "app@fd00::1", "app@a.example.test"])
     assert found.status == COMPLETE
     assert [(node.name, node.address) for node in found.nodes] == [
@@ -24,25 +24,25 @@ def test_a_name_is_a_node_that_is_reached_at_its_host() -> None:
     ]
 
 
-def test_a_system_other_than_erlangs_has_names_without_an_at() -> None:
+def test_names_without_an_at_sign_are_accepted() -> None:
     assert read(["agent-1", {"name": "agent-2", "address": "10.0.0.2"}]).nodes == (
         Node("agent-1", "agent-1"),
         Node("agent-2", "10.0.0.2"),
     )
 
 
-def test_what_differs_in_more_than_the_spelling_of_a_host_is_two_nodes() -> None:
-    """K7: alive names and names of other systems mean what they mean in these letters."""
+def test_names_that_differ_in_more_than_host_spelling_are_distinct() -> None:
+    """The part before the @, and a name without an @, are case-sensitive."""
     names = ["app@a", "App@a", "web@a", "app@10.0.0.1", "app@10.0.0.10", "Node", "node", "3f", "3F"]
     assert [node.name for node in read(names).nodes] == names
 
 
-def test_a_dictionary_says_the_rest() -> None:
+def test_dictionary_entry_sets_address_state_and_attributes() -> None:
     entry = {"name": "app@a", "address": "10.0.0.1", "state": "terminating", "attributes": {"zone": "b"}}
     assert read([entry]).nodes == (Node("app@a", "10.0.0.1", "terminating", {"zone": "b"}),)
 
 
-def test_a_key_without_a_value_is_as_good_as_none() -> None:
+def test_null_keys_are_treated_as_unset() -> None:
     entry = {"name": "app@a", "address": None, "state": None, "attributes": None}
     assert read([entry]).nodes == (Node("app@a", "a"),)
 
@@ -75,13 +75,13 @@ def test_an_empty_list_is_complete() -> None:
         ([{"name": "app@a", "state": "gone"}], "config.nodes[0].state", "'gone' is not one of ready, not_ready"),
         ([{"name": "app@a", "attributes": "x"}], "config.nodes[0].attributes", "'x' is not a dictionary"),
         (["app@a", {"name": "app@a"}], "config.nodes[1]", "'app@a' is already config.nodes[0]"),
-        # D2
+        # One name for two addresses
         (
             ["app@a", {"name": "app@a", "address": "10.0.0.1"}],
             "config.nodes[1]",
             "'app@a' is already config.nodes[0]",
         ),
-        # K7
+        # Two spellings of one host
         (
             ["app@FD00:0:0:0:0:0:0:7", "app@fd00::7"],
             "config.nodes[1]",
@@ -91,7 +91,7 @@ def test_an_empty_list_is_complete() -> None:
         (["FD00::7", "fd00:0::7"], "config.nodes[1]", "'fd00:0::7' is another spelling of 'FD00::7'"),
     ],
 )
-def test_what_is_no_node_is_said(nodes: object, option: str, text: str) -> None:
+def test_invalid_entry_is_rejected_with_its_position(nodes: object, option: str, text: str) -> None:
     with pytest.raises(OptionError) as error:
         read(nodes)
     assert error.value.option == option
