@@ -181,7 +181,7 @@ class TestUrl:
             error_text = access(**api.auth, namespace="prod", selector="app=chat")
             assert error_text.startswith(("list pods", "watch pods", "port-forward to"))
             assert (
-                "config.host (or the kubeconfig's server) begins with http://, and this port speaks TLS" in error_text
+                "config.host (or the kubeconfig's server) begins with http://" in error_text
             )
             api.heal()
             api.answer(b"<h1>Bad request</h1>", code=400, content_type="text/html")

@@ -218,7 +218,7 @@ def test_plugin_and_its_children_are_killed_on_timeout(directory: Path, monkeypa
     [
         ("x", "'exec' of user 'u' is not a mapping"),
         ({}, f"{PLUGIN_LABEL} has no command"),
-        ({"command": 5}, f"'command' of {PLUGIN_LABEL} is not text"),
+        ({"command": 5}, f"'command' of {PLUGIN_LABEL} is not a string"),
         ({"command": "x", "args": [5]}, f"'args' of {PLUGIN_LABEL} must be a list of strings"),
         ({"command": "x", "env": {"a": "b"}}, f"'env' of {PLUGIN_LABEL} is not a list of names and values"),
         (

@@ -41,7 +41,7 @@ def test_each_impersonation_value_gets_its_own_header() -> None:
         ({"as-groups": ["g"]}, "user 'u' has as-uid, as-groups or as-user-extra, which require 'as'"),
         ({"as-uid": "7"}, "require 'as'"),
         ({"as-user-extra": {"a": ["b"]}}, "require 'as'"),
-        ({"as": 7}, "'as' of user 'u' is not text"),
+        ({"as": 7}, "'as' of user 'u' is not a string"),
         ({"as": "a", "as-groups": "g"}, "'as-groups' of user 'u' must be a list of strings"),
         ({"as": "a", "as-groups": [7]}, "'as-groups' of user 'u' must be a list of strings"),
         ({"as": "a", "as-user-extra": {"a": "b"}}, "'as-user-extra' of user 'u' must be a list of strings"),
