@@ -125,12 +125,12 @@ FAULTS: dict[str, tuple[Fault, list[str], str]] = {
     "REFUSED": (rcode("REFUSED"), ["udp"], "REFUSED"),
     "time-out": (silence, ["udp"], "no answer in"),
     "garbage": (garbage, ["udp"], "not a DNS message"),
-    "an answer to another question (wrong ID)": (wrong_id, ["udp"], "a message that does not answer"),
+    "an answer to another question (wrong ID)": (wrong_id, ["udp"], "does not match the query"),
     "an answer that is cut off": (answers_half, ["udp"], "not a DNS message"),
     "truncated, and silence over TCP": (
         by_transport(udp=truncated, tcp=silence),
         ["udp", "tcp"],
-        "truncated, and TCP: no answer",
+        "TCP failed: no answer",
     ),
     "truncated, and REFUSED over TCP": (by_transport(udp=truncated, tcp=rcode("REFUSED")), ["udp", "tcp"], "REFUSED"),
 }
@@ -149,7 +149,7 @@ def test_a_server_that_fails(five: DnsScene, name: str) -> None:
 def test_truncated_and_no_tcp_at_all(five: DnsScene) -> None:
     with faulty_nameserver(truncated, tcp=False) as broken, five.scene.fault("truncated, and TCP refused"):
         five.ask(broken.spec)
-    failed(five, "truncated, and TCP: Connection refused")
+    failed(five, "TCP failed: Connection refused")
     was_asked(broken, "udp")
 
 

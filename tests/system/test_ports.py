@@ -144,7 +144,7 @@ def test_password_in_a_url_is_in_no_output(ansible: Ansible) -> None:
     tasks = [{"selfheal.cluster.nodes_info": source, "environment": {"AS_ORDINARY_MODULE": "1"}}]
     play = {"hosts": "localhost", "gather_facts": False, "tasks": tasks}
     run = ansible.playbook([play], "-vvv", ANSIBLE_INJECT_INVOCATION="true")
-    assert "has a user name or a password" in run.output
+    assert "a user name or a password" in run.output
     assert "module_args" in run.output
     assert "hunter2" not in run.output
 

@@ -208,7 +208,7 @@ def test_the_playbook_and_the_inventory(world: World) -> None:
     assert is_whole(world.nodes)
     assert "403" in run.of("broken", MEMBERSHIP)["msg"]
     assert run.of("heard", MEMBERSHIP)["converged"]
-    assert "not decrypted; check config.secret" in run.of("unheard", MEMBERSHIP)["msg"]
+    assert "decryption failed; check config.secret" in run.of("unheard", MEMBERSHIP)["msg"]
     world.assert_hidden(run.output)
     for arguments in (("--list", "--export"), ("--host", "chat", "-vvvv")):
         listed = world.ansible.run("ansible-inventory", "-i", file, *arguments).ok()

@@ -180,9 +180,7 @@ class TestUrl:
             api.answer(b"Client sent an HTTP request to an HTTPS server.\n", code=400, content_type="text/plain")
             error_text = access(**api.auth, namespace="prod", selector="app=chat")
             assert error_text.startswith(("list pods", "watch pods", "port-forward to"))
-            assert (
-                "config.host (or the kubeconfig's server) begins with http://" in error_text
-            )
+            assert "config.host (or the kubeconfig's server) begins with http://" in error_text
             api.heal()
             api.answer(b"<h1>Bad request</h1>", code=400, content_type="text/html")
             error_text = access(**api.auth, namespace="prod", selector="app=chat")
