@@ -405,7 +405,7 @@ class TestTimeouts:
         release = threading.Event()
         monkeypatch.setattr(socket, "getaddrinfo", lambda *_args, **_options: release.wait(60) and [])
         try:
-            with pytest.raises(EpmdUnreachable, match="a@some.host: host 'some.host': the resolver did not answer"):
+            with pytest.raises(EpmdUnreachable, match="a@some.host: host 'some.host': DNS resolution timed out"):
                 asyncio.run(NodeConnection.open("a@some.host", cookie=COOKIE, timeout=0.2))
         finally:
             release.set()
