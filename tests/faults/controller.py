@@ -1,9 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A controller of its own: it reads a topology, waits for the word, makes one run, and may be killed in any phase.
+"""One run in a separate process, which can kill itself in a given phase.
 
-{"topology": {…}, "kill": ["prune", 0.02]}      the phase, and how many seconds into it
+The process reads a line of JSON, prints ``ready``, and starts the run when it gets another line::
+
+    {"topology": {…}, "kill": ["prune", 0.02]}      # SIGKILL 0.02 s after the phase "prune" begins
 """
 
 from __future__ import annotations
@@ -33,7 +35,7 @@ class Controller:
             text=True,
         )
         self.began = self.ended = 0.0
-        """When a run that was not killed did, on a clock that all processes share."""
+        """When the run began and ended, on the monotonic clock that all processes share. 0 if it was killed."""
         self._write({"topology": topology, "kill": kill})
         assert pipe(self._process.stdout).readline() == "ready\n"
 
@@ -42,34 +44,34 @@ class Controller:
         pipe(self._process.stdin).flush()
 
     def result(self) -> dict[str, Any] | None:
-        """None when it was killed."""
+        """Wait for the run, and return its result, or None if it was killed."""
         output, _errors = self._process.communicate(timeout=120)
         if self._process.returncode == -signal.SIGKILL:
             return None
         assert self._process.returncode == 0
-        found: dict[str, Any]
-        self.began, self.ended, found = json.loads(output)
-        return found
+        result: dict[str, Any]
+        self.began, self.ended, result = json.loads(output)
+        return result
 
     def stop(self) -> None:
         self._process.kill()
         self._process.wait()
 
-    def _write(self, order: dict[str, Any]) -> None:
-        pipe(self._process.stdin).write(json.dumps(order) + "\n")
+    def _write(self, request: dict[str, Any]) -> None:
+        pipe(self._process.stdin).write(json.dumps(request) + "\n")
         pipe(self._process.stdin).flush()
 
 
 def _main() -> None:
     from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-    from ansible_collections.selfheal.cluster.plugins.module_utils._results import record as _result
+    from ansible_collections.selfheal.cluster.plugins.module_utils._results import record
 
     from tests.harness.erlang.clusters import outcome
 
-    order = json.loads(sys.stdin.readline())
-    if order["kill"]:
-        kill_in_phase(_result.RunRecord, *order["kill"])
-    topology = topology_of(order["topology"])
+    request = json.loads(sys.stdin.readline())
+    if request["kill"]:
+        kill_in_phase(record.RunRecord, *request["kill"])
+    topology = topology_of(request["topology"])
     print("ready", flush=True)
     sys.stdin.readline()
     began = time.monotonic()
@@ -77,17 +79,18 @@ def _main() -> None:
     json.dump((began, time.monotonic(), result), sys.stdout)
 
 
-def kill_in_phase(record: Any, phase: str, after: float) -> None:
-    timed = record.timed
+def kill_in_phase(record_class: Any, phase: str, after: float) -> None:
+    """Patch the class ``RunRecord`` so that this process gets SIGKILL ``after`` seconds into the phase."""
+    timed = record_class.timed
 
     @contextmanager
-    def deadly(self: Any, name: str) -> Any:
+    def timed_with_kill(self: Any, name: str) -> Any:
         if name == phase:
             threading.Timer(after, os.kill, (os.getpid(), signal.SIGKILL)).start()
         with timed(self, name):
             yield
 
-    record.timed = deadly
+    record_class.timed = timed_with_kill
 
 
 if __name__ == "__main__":

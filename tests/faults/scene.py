@@ -1,8 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Five real nodes in a healthy mesh, a topology whose source or whose members can be broken, and what runs of the
-collection do to them meanwhile."""
+"""Runs the collection against real Erlang nodes during a fault, and counts the healthy links that they lose."""
 
 from __future__ import annotations
 
@@ -17,13 +16,16 @@ from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, join, wait_
 from tests.harness.erlang.clusters import forget, lost, outcome
 
 ROUNDS = 3
-"""Runs that each fault is there for."""
+"""The number of runs for which each fault lasts."""
 
 
 @dataclass
 class Row:
-    """One line of the table. ``before``: links among the nodes that nobody broke; ``dropped``: how often one of these
-    nodes recorded that another of them went down; ``gone``: who was pruned."""
+    """One row of the fault table.
+
+    ``before``: the directed links among the healthy nodes. ``dropped``: how often one healthy node recorded another as
+    down. ``gone``: the number of pruned nodes. ``statuses``: the distinct statuses of the discoveries.
+    """
 
     group: str
     fault: str
@@ -34,14 +36,14 @@ class Row:
     message: str
 
     def __str__(self) -> str:
-        """As it stands in the table, and in the guide."""
+        """Format the row as a line of ``expected.csv``."""
         cells = [self.group, self.fault, self.before, self.dropped, ", ".join(self.statuses), self.gone]
         return ", ".join(f'"{cell}"' if "," in str(cell) else str(cell) for cell in cells)
 
 
 @dataclass
 class Scene:
-    """``nodes``: all that run; ``topology``: the options that make the runs; ``memory``: the folder of their memory."""
+    """A set of running nodes with the options of their ``topology``. ``memory`` is the state directory of the runs."""
 
     nodes: list[Beam]
     topology: dict[str, Any]
@@ -51,9 +53,9 @@ class Scene:
     memory: str = "false"
 
     def run(self, inspects: bool = False, **options: Any) -> dict[str, Any]:
-        """One run of ``membership``, also one that fails: then ``msg`` says why.
+        """Run ``membership`` once and return its result. If the run fails, ``msg`` has the reason.
 
-        :param inspects: of ``membership_info`` instead.
+        :param inspects: run ``membership_info`` instead.
         """
         result = outcome(topology_of({**self.topology, **options}), inspects=inspects, memory=self.memory)
         self.results.append(result)
@@ -61,13 +63,13 @@ class Scene:
 
     @contextmanager
     def fault(self, name: str, *, broken: Sequence[Beam] = (), rounds: int = ROUNDS, **options: Any) -> Iterator[Scene]:
-        """What is injected in the body is there for some runs after it; then a line of the table is made.
+        """Inject a fault in the body of the ``with``, then make ``rounds`` runs and add a row to the table.
 
-        :param broken: the nodes that the fault itself hits, or that are meant to go.
+        :param broken: the nodes that the fault affects directly, or that should be pruned.
         """
         healthy = [node for node in self.nodes if node not in broken]
-        everyone = {node.name for node in healthy}
-        before = sum(len(node.peers() & everyone) for node in healthy)
+        healthy_names = {node.name for node in healthy}
+        before = sum(len(node.peers() & healthy_names) for node in healthy)
         forget(healthy)
         self.results.clear()
         yield self
@@ -76,7 +78,7 @@ class Scene:
         self.report(name, healthy, broken, before)
 
     def report(self, name: str, healthy: Sequence[Beam], broken: Sequence[Beam], before: int) -> None:
-        """:raises AssertionError: a healthy node lost a healthy peer."""
+        """Add a row to the table, and assert that no healthy node lost a healthy peer."""
         dropped = lost(healthy, but=broken)
         row = Row(
             self.group,
@@ -91,7 +93,7 @@ class Scene:
         assert row.dropped == 0, dropped
 
     def heals(self, nodes: Sequence[Beam] | None = None) -> None:
-        """With the fault away, one run makes the mesh whole, and the next one has nothing to do."""
+        """Assert that one run makes the mesh whole, and that the next run changes nothing."""
         self.run()
         wait_whole(nodes or self.nodes)
         result = self.run()
@@ -99,6 +101,7 @@ class Scene:
 
 
 def message_of(results: Sequence[dict[str, Any]]) -> str:
+    """Return the first message of the last run that has any."""
     for result in reversed(results):
         texts = [*result["reasons"], *result["warnings"], result.get("msg", "")]
         for text in filter(None, texts):
@@ -108,7 +111,7 @@ def message_of(results: Sequence[dict[str, Any]]) -> str:
 
 @contextmanager
 def scene(rows: list[Row], group: str, strategy: str) -> Iterator[Scene]:
-    """Five nodes in a steady mesh. The topology's ``config`` is the caller's to set, now that the nodes are there."""
+    """Start five nodes in a full mesh. The caller sets the topology's ``config``, which depends on their addresses."""
     with beams(5) as nodes:
         join(nodes)
         yield Scene(nodes, options(nodes, strategy), rows, group)

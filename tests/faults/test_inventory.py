@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Source and members are well, and what was written about them is not."""
+"""A mistake in the inventory, with a healthy source and healthy members."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from tests.harness.ansible.command import Ansible
 MEMBERSHIP = "selfheal.cluster.membership"
 
 
-def test_a_misspelt_policy(rows: list[Row], tmp_path: Path) -> None:
-    """H3: a live node that the operator meant to keep."""
+def test_misspelt_policy_variable_fails_the_run(rows: list[Row], tmp_path: Path) -> None:
+    """Ignoring the variable would prune a running node that the operator meant to keep."""
     with members(rows, 5) as five:
         five.group = "inventory"
         want(five, [node.name for node in five.nodes[:4]])
@@ -33,5 +33,5 @@ def test_a_misspelt_policy(rows: list[Row], tmp_path: Path) -> None:
             five.results.append({"status": "none", "pruned": [], "reasons": [], "warnings": [], **result})
         assert run.code != 0
         assert "topology_polcy: is not a variable of a topology; did you mean topology_policy?" in result["msg"]
-        # Without any policy but what the file has, it is pruned.
+        # Control: without prune: false, the node is pruned.
         assert {action["node"] for action in five.run()["pruned"]} == {five.nodes[4].name}

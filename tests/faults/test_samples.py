@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""D1: the source is DNS, and each answer holds a random part of the records, as Route 53 and Cloud Map answer."""
+"""Partial DNS answers: each has a random subset of the records, as with Route 53 and Cloud Map."""
 
 from __future__ import annotations
 
@@ -18,23 +18,23 @@ SIZE = 8
 RUNS = 8
 
 
-@pytest.mark.parametrize(("members", "through"), [(9, ""), (12, ""), (12, ", from a cache")])
-def test_answers_that_are_samples(rows: list[Row], members: int, through: str) -> None:
+@pytest.mark.parametrize(("members", "via_cache"), [(9, ""), (12, ""), (12, ", from a cache")])
+def test_partial_answers_prune_nothing(rows: list[Row], members: int, via_cache: str) -> None:
     with beams(members) as nodes:
         join(nodes)
         scene = Scene(nodes, options(nodes, "dns"), rows, "DNS")
         fault = samples([node.address for node in nodes], SIZE, seed=members)
-        if through:
-            # Its clock goes forward with each query, so that every second run gets the answer of the run before.
+        if via_cache:
+            # The cache's clock advances with each query, so every second run gets the previous run's answer.
             fault = cached(fault, 2, itertools.count().__next__)
         with faulty_nameserver(fault) as sampling:
             scene.topology["config"] = {"query": QUERY, "node_basename": BASENAME, "types": ["A"], **sampling.config}
-            with scene.fault(f"a random {SIZE} of the {members} records in each answer{through}", rounds=RUNS):
+            with scene.fault(f"a random {SIZE} of the {members} records in each answer{via_cache}", rounds=RUNS):
                 pass
         answers = [tuple(result["desired"]) for result in scene.results]
-        assert len(set(answers)) > 1, "the answers differ"
-        if through:
-            assert any(answer == before for before, answer in itertools.pairwise(answers)), "some are from the cache"
+        assert len(set(answers)) > 1, "all answers were equal"
+        if via_cache:
+            assert any(answer == before for before, answer in itertools.pairwise(answers)), "no answer was cached"
         refused = {entry["reason"] for result in scene.results for entry in result["refused"]}
         assert refused
         assert refused <= {"not_yet", "max_prune"}

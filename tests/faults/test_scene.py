@@ -1,17 +1,20 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The table can show a loss."""
+"""The fault table itself: it counts a lost link, and the guide quotes it correctly."""
 
 from __future__ import annotations
+
+import re
 
 import pytest
 
 from tests.faults.scene import Row, scene
+from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
 
 
-def test_a_healthy_link_that_is_cut_is_counted() -> None:
+def test_cut_link_between_healthy_nodes_is_counted() -> None:
     rows: list[Row] = []
     with scene(rows, "control", "static") as five:
         one, other, *_rest, gone = five.nodes
@@ -25,3 +28,11 @@ def test_a_healthy_link_that_is_cut_is_counted() -> None:
             cut()
     assert rows[0].before == 12
     assert rows[0].dropped > 0
+
+
+def test_rows_in_the_guide_are_expected_rows() -> None:
+    guide = (ROOT / "docs" / "docsite" / "rst" / "faults.rst").read_text()
+    expected = (ROOT / "tests" / "faults" / "expected.csv").read_text().splitlines()
+    without_last_column = re.findall(r"^   ((?:DNS|Kubernetes), .*), .*$", guide, re.MULTILINE)
+    assert without_last_column
+    assert set(without_last_column) <= set(expected)

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster in memory and a driver for it, where real nodes would not misbehave on demand.
+"""A simulated mesh and its driver, for faults that real nodes cannot produce on demand.
 
 cluster = Cluster(["app@10.0.0.1", "app@10.0.0.2"], ["app@10.0.0.3"])      # two islands
 driver = SimulatedDriver(cluster)
-cluster.isolate("app@10.0.0.1")                                           # anything may happen at any time
+cluster.isolate("app@10.0.0.1")                                           # a test may change it during a run
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pair
 
 
 class Cluster:
-    """Who runs, who is linked to whom, and whom this side cannot reach.
+    """The running nodes (``alive``), their ``links``, and the nodes that the controller cannot reach (``far``).
 
-    :param islands: who runs, and is linked with all others of his own.
-    :param transitive: each connect completes the island, as Erlang's ``global`` does, and links are not made alone.
+    :param islands: groups of running nodes, each a full mesh.
+    :param transitive: a connect links all nodes of both islands, as Erlang's ``global`` does.
     """
 
     def __init__(self, *islands: Collection[str], transitive: bool = True) -> None:
@@ -61,7 +61,7 @@ class Cluster:
         self.unsynced = {pair for pair in self.unsynced if name not in pair}
 
     def unsync(self, one: str, other: str) -> None:
-        """They stay linked, and neither has finished its bookkeeping with the other."""
+        """Keep two nodes linked, but mark ``global``'s synchronisation between them as unfinished."""
         self.unsynced.add(frozenset((one, other)))
 
     def connect(self, one: str, other: str) -> bool:
@@ -82,11 +82,11 @@ class Cluster:
 
 
 class SimulatedDriver(Driver):
-    """Does what it is told, one action after the other, but for what fails. ``begun`` are the actions that it began.
+    """A driver that performs actions on a :class:`Cluster`, one at a time. ``begun`` lists the actions it started.
 
-    :param failing_connects: how many stages of connects do.
+    :param failing_connects: how many connect stages fail before one succeeds.
     :param seconds: how long each action takes.
-    :param outcomes: what becomes of the next action on a node, which then changes nothing.
+    :param outcomes: the outcome to report for the next action on a node. That action changes nothing.
     """
 
     def __init__(
@@ -101,7 +101,7 @@ class SimulatedDriver(Driver):
         self.seconds = seconds
         self.outcomes = dict(outcomes)
         self.begun: list[Action] = []
-        self._is_stuck = False
+        self._has_unknown_outcome = False
 
     @property
     def rules(self) -> Rules:
@@ -111,9 +111,9 @@ class SimulatedDriver(Driver):
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         names = {node.name for node in desired}
-        answers = {name: self._ask(name) for name in sorted(names)}
+        answers = {name: self._read_view(name) for name in sorted(names)}
         listed = frozenset(peer for answer in answers.values() if isinstance(answer, View) for peer in answer.peers)
-        answers |= {name: self._ask(name) for name in sorted(listed - names) if in_scope(name)}
+        answers |= {name: self._read_view(name) for name in sorted(listed - names) if in_scope(name)}
         views = {name: answer for name, answer in answers.items() if isinstance(answer, View)}
         unreachable = {name: answer for name, answer in answers.items() if isinstance(answer, Unreachable)}
         return Observation(views, unreachable)
@@ -127,20 +127,20 @@ class SimulatedDriver(Driver):
         fails = stage[0].kind != PRUNE and self.failing_connects > 0
         self.failing_connects -= fails
         for action in stage:
-            if not self._is_stuck:
+            if not self._has_unknown_outcome:
                 await atomic(partial(self._one, action, fails, report))
 
     async def _one(self, action: Action, fails: bool, report: Report) -> None:
         self.begun.append(action)
         await asyncio.sleep(self.seconds)
         outcome = self.outcomes.pop(action.node, None) or self._change(action, fails)
-        self._is_stuck = isinstance(outcome, Unknown)
+        self._has_unknown_outcome = isinstance(outcome, Unknown)
         report(action, outcome)
 
     def _change(self, action: Action, fails: bool) -> Outcome:
         observer = str(action.observer)
         if action.kind == PRUNE and self.cluster.transitive:
-            assert observer == action.node, "anything else tears healthy links"
+            assert observer == action.node, "disconnecting it from another node would drop healthy links"
             self.cluster.isolate(action.node)
             return Done()
         if action.kind == PRUNE:
@@ -155,7 +155,7 @@ class SimulatedDriver(Driver):
     async def close(self) -> None:
         pass
 
-    def _ask(self, name: str) -> View | Unreachable:
+    def _read_view(self, name: str) -> View | Unreachable:
         if name in self.cluster.alive - self.cluster.far:
             return self.cluster.view(name)
         return Unreachable("it does not answer")

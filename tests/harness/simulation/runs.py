@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs of one topology, one after the other, on a simulated cluster, each with nothing but the memory of those before.
+"""Consecutive runs of one topology on a simulated cluster. They share only the state directory.
 
 runs = Runs(tmp_path, Cluster(names))
 runs.converge(listed)                   # the result of membership
@@ -28,7 +28,7 @@ from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 
 
 class Clock:
-    """That of a machine, which goes forward, is set to another time, and starts anew when the machine does."""
+    """A machine's monotonic and wall clocks, which a test can advance, set and reboot."""
 
     def __init__(self) -> None:
         self.now = Moment("a boot", 1000.0, 1_800_000_000.0)
@@ -40,7 +40,7 @@ class Clock:
         self.now = self.now._replace(seconds=self.now.seconds + seconds, wall=self.now.wall + seconds)
 
     def jumps(self, seconds: float) -> None:
-        """Somebody sets the wall clock."""
+        """Move the wall clock without the monotonic clock."""
         self.now = self.now._replace(wall=self.now.wall + seconds)
 
     def starts_anew(self) -> None:
@@ -48,8 +48,9 @@ class Clock:
 
 
 class Runs:
-    """
-    :param options: of the topology, besides its source.
+    """Runs the reconciler on a cluster. ``warnings`` are those of the last run.
+
+    :param options: the topology's options, other than its source.
     """
 
     def __init__(self, place: Path, cluster: Cluster, clock: Clock | None = None, **options: Any) -> None:
@@ -78,17 +79,17 @@ class Runs:
     def _run(self, record: RunRecord, listed: Iterable[str] | Discovery, work: Any) -> None:
         found = listed if isinstance(listed, Discovery) else Discovery.complete([Node(name) for name in listed])
 
-        async def ask(attempt: int, pause: float) -> Discovery:
+        async def poll(attempt: int, pause: float) -> Discovery:
             return await self._ask(found, attempt)
 
-        reconciler = Reconciler(self.topology, SimulatedDriver(self.cluster), record, ask, self.memory())
+        reconciler = Reconciler(self.topology, SimulatedDriver(self.cluster), record, poll, self.memory())
         try:
             asyncio.run(work(reconciler))
         finally:
             self.warnings = record.warnings
 
     async def _ask(self, found: Discovery, attempt: int) -> Discovery:
-        """What the source answers."""
+        """Return the discovery for one poll. A subclass may override it."""
         return found
 
 
@@ -97,5 +98,5 @@ def pruned(result: Mapping[str, Any]) -> list[str]:
 
 
 def refusals(result: Mapping[str, Any]) -> dict[str, str]:
-    """Node -> why nothing was done about it."""
+    """Return the reason code of each refusal, by node."""
     return {entry["node"]: entry["reason"] for entry in result["refused"]}

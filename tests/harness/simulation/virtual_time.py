@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An event loop whose clock goes forward only while everything waits: hours of a loop pass in seconds.
+"""An event loop with a virtual clock that jumps to the next timer, so that hours pass in seconds.
 
-Threads have no part in it: while the loop waits for one, its clock goes to the next time-out.
+It does not wait for threads: while a thread works, the clock jumps to the next timeout.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ T = TypeVar("T")
 
 
 class _Selector(selectors.SelectSelector):
-    """Where the loop would wait for a time, that time has passed."""
+    """A selector that advances the virtual clock instead of blocking."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -39,13 +39,13 @@ class VirtualTimeLoop(asyncio.SelectorEventLoop):
 
 
 def run(work: Coroutine[Any, Any, T]) -> T:
-    """As ``asyncio.run``, in virtual time."""
+    """Run a coroutine like ``asyncio.run``, in virtual time."""
     with asyncio.Runner(loop_factory=VirtualTimeLoop) as runner:
         return runner.run(work)
 
 
 def at_once(work: Callable[[], T]) -> asyncio.Future[T]:
-    """What stands in for a thread: the work is done when this returns."""
+    """Do the work now and return a finished future. It replaces ``to_thread`` in virtual time."""
     future: asyncio.Future[T] = asyncio.get_running_loop().create_future()
     try:
         future.set_result(work())

@@ -46,7 +46,7 @@ _RUNNING_REPLICAS = f"""
     {_LOOKUP},
     {{Name, _}} = amqqueue:get_pid(Q),
     {{ok, Replicas, _}} = ra:members({{Name, node()}}),
-    [case rpc:call(Node, erlang, whereis, [Name], 5000) of Pid when is_pid(Pid) -> Node end || {{_, Node}} <- Replicas]"""
+    [begin true = is_pid(rpc:call(Node, erlang, whereis, [Name], 5000)), Node end || {{_, Node}} <- Replicas]"""
 
 
 class RabbitMQ(System):
