@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The entry and exit of every module: each failure becomes one masked message that names the topology."""
+"""The shared entry point of all modules. It turns each failure into one masked message that names the topology."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ DEBUG_VERBOSITY = 3
 
 
 class Request(NamedTuple):
-    """``params`` are validated; ``secrets`` must not appear in any output; ``verbosity`` counts Ansible's ``-v``."""
+    """The input of a command.
+
+    ``params`` are already validated. ``secrets`` must not appear in any output. ``verbosity`` counts Ansible's ``-v``.
+    """
 
     params: Mapping[str, Any]
     check_mode: bool
@@ -39,19 +42,19 @@ class Request(NamedTuple):
         return mask(value, self.secrets)
 
     def failure(self, problem: str) -> str:
-        """The problem after the name of the topology. The name is added before masking, since it may hold a secret."""
+        """Prefix a problem with the topology's name and mask the whole message, since the name may contain a secret."""
         return str(self.masked(f"topology {self.topology!r}: {problem}"))
 
 
 class Command(NamedTuple):
-    """A module's argument spec and its function; an action plugin may run it as well."""
+    """A module's argument spec and the function that implements it. An action plugin can also run a command."""
 
     spec: Mapping[str, Any]
     run: Callable[[Request], Returned]
 
 
 class CommandResult(NamedTuple):
-    """The result of a command, not masked. ``problem``: why it failed, if it did."""
+    """The unmasked result of a command. ``problem`` is the error message if the command failed."""
 
     returned: Returned
     problem: Optional[str] = None
@@ -78,13 +81,13 @@ def _result_of(command: Command, request: Request) -> CommandResult:
     except ClusterError as error:
         return CommandResult(Returned({}), str(error))
     except KeyboardInterrupt:
-        return CommandResult(Returned({}), "interrupted before it was done")
+        return CommandResult(Returned({}), "interrupted before it finished")
     except Exception as error:  # a traceback could show a secret, and does not help users
         return CommandResult(Returned({}), f"unexpected {type(error).__name__}: {error}")
 
 
 def hints_for(spec: Mapping[str, Any], given: Mapping[str, Any]) -> str:
-    """What was probably meant by each option that the spec does not have, as the end of a message."""
+    """Return the "did you mean" hints for all options that the spec lacks, as a suffix for a message."""
     return "".join(hint for _option, hint in unknown_options(spec, given))
 
 
@@ -100,7 +103,7 @@ def _with_credentials(value: Any) -> Iterator[str]:
 
 
 class ClusterModule(AnsibleModule):
-    """An AnsibleModule whose failures name the topology, including Ansible's own about the arguments."""
+    """An AnsibleModule whose failure messages name the topology, including Ansible's own argument errors."""
 
     @property
     def request(self) -> Request:

@@ -40,15 +40,15 @@ _RANGES = (
     ("min_nodes", 0, 10**6),
     ("min_tolerance", 0, 1000),
 )
-_LONGEST = {"absent_for": 7 * A_DAY, "confirmation_interval": A_DAY}
+_MAX_DURATIONS = {"absent_for": 7 * A_DAY, "confirmation_interval": A_DAY}
 _DRIVER_SPECIFIC = ("accept_loss", "drain", "min_tolerance", "silent_is_dead")
 _WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
-# The driver etcd tells two members of one name apart as "name (id)", which is split at its blank.
+# The etcd driver distinguishes members of the same name as "name (id)", and patterns are split at that space.
 _NAME = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")
-_MISSING_LIVE = 300.0
-"""Seconds for which a live member has to be missing from a source whose complete answers may lack some."""
-_MISSING_TABLE = 600.0
-"""Seconds for which a member of a member table has to be missing: it holds data, and would return with a new id."""
+_DEFAULT_ABSENCE_LIVE = 300.0
+"""The default seconds for which a live member must be absent from a source that may omit live members."""
+_DEFAULT_ABSENCE_TABLE = 600.0
+"""The default seconds for which a table member must be absent. It holds data, and could only return with a new ID."""
 
 
 def policy_of(
@@ -65,15 +65,15 @@ def policy_of(
     :raises OptionError: a value is out of range.
     """
     values = {key: value for key, value in given.items() if value is not None}
-    for key, longest in _LONGEST.items():
+    for key, longest in _MAX_DURATIONS.items():
         if key in values:
             values[key] = duration_of(f"policy.{key}", values[key], most=longest)
     max_prune = str(values.get("max_prune", Policy.max_prune)).strip()
     if not _MAX_PRUNE.fullmatch(max_prune):
         raise OptionError("policy.max_prune", f"{max_prune!r} is neither a count nor a percentage such as '34%'")
-    for key, least, most in _RANGES:
-        if not least <= values.get(key, least) <= most:
-            raise OptionError(f"policy.{key}", f"{values[key]!r} is not between {least} and {most}")
+    for key, minimum, most in _RANGES:
+        if not minimum <= values.get(key, minimum) <= most:
+            raise OptionError(f"policy.{key}", f"{values[key]!r} is not between {minimum} and {most}")
     scope = values.get("scope")
     of_nodes = scope is None and bool(config.get("node_basename_label")) and not keeps_table
     if scope is None and keeps_table:
@@ -81,37 +81,34 @@ def policy_of(
     if scope is None:
         scope = [f"{config['node_basename']}@*"] if config.get("node_basename") else []
     if keeps_table:
-        values.setdefault("absent_for", _MISSING_TABLE)
+        values.setdefault("absent_for", _DEFAULT_ABSENCE_TABLE)
     return Policy(
         **{
             **values,
             "max_prune": max_prune,
-            # Splitting "app@ *" at its blank would put every member in scope.
+            # Splitting "app@ *" at its space would put every member in scope.
             "scope": tuple(list_of(scope, at_blanks=False) or scope),
             "protect": tuple(list_of(values.get("protect", ()))),
-            # The name of a queue may contain commas and blanks.
+            # The name of a queue may contain commas and spaces.
             "accept_loss": tuple(pattern.lstrip().rstrip("\r\n") for pattern in values.get("accept_loss", ())),
         },
         written_scope=tuple(scope),
         include_not_ready=bool(config.get("include_not_ready")),
         scope_of_nodes=of_nodes,
-        absent_for_live=values.get("absent_for", _MISSING_LIVE if may_lack_live else 0.0),
+        absent_for_live=values.get("absent_for", _DEFAULT_ABSENCE_LIVE if may_lack_live else 0.0),
     )
 
 
 def check_protect(patterns: Iterable[str]) -> None:
-    """Check that each pattern of ``protect`` can match a name.
-
-    :raises OptionError: a pattern cannot, so that it would protect nothing.
-    """
+    """Raise :class:`OptionError` if a ``protect`` pattern cannot match any name, and so would protect nothing."""
     for pattern in patterns:
         if has_credentials(pattern):
-            raise OptionError("policy.protect", "an entry has a user name or a password: write the host alone")
+            raise OptionError("policy.protect", "an entry contains a user name or a password. Give only the host")
         problem = _why_matches_nothing(pattern)
         if problem:
             raise OptionError(
                 "policy.protect",
-                f"{pattern!r} can match no member, since it {problem}: write a name, a host or a pattern, such as "
+                f"{pattern!r} cannot match any member, because it {problem}. Use a name, a host or a pattern, such as "
                 "app@10.0.0.3, 10.0.0.3 or app@10.0.0.*",
             )
 
@@ -127,7 +124,7 @@ def _why_matches_nothing(pattern: str) -> Optional[str]:
 def policy_warnings(policy: Policy, whose: str, used: Collection[str] = ()) -> Iterator[str]:
     """Yield a warning about each part of the policy that has no effect.
 
-    :param whose: the driver, for the message.
+    :param whose: the driver's name as messages show it.
     :param used: the driver-specific keys that the driver uses.
     """
     unused = [key for key in _DRIVER_SPECIFIC if key not in used and getattr(policy, key) != getattr(Policy, key)]
@@ -135,6 +132,8 @@ def policy_warnings(policy: Policy, whose: str, used: Collection[str] = ()) -> I
         yield f"{', '.join(f'policy.{key}' for key in unused)}: has no effect with {whose} and can be removed"
     for pattern in policy.scope:
         if "://" in pattern:
-            yield "policy.scope: a URL matches no member: write a name, a host or host:port"
+            yield "policy.scope: a URL never matches a member. Use a name, a host or host:port"
         if " " in pattern:
-            yield f"policy.scope: {pattern!r} is read as one pattern with a blank in it: separate patterns with commas"
+            yield (
+                f"policy.scope: {pattern!r} is read as one pattern that contains a space. Separate patterns with commas"
+            )

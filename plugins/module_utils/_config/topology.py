@@ -103,7 +103,7 @@ def watch_of(given: Any) -> Optional[bool]:
     """Parse the option ``watch``.
 
     :returns: None for ``auto``, which watches where the source can be watched.
-    :raises OptionError: it is neither ``auto`` nor a boolean as Ansible writes it.
+    :raises OptionError: the value is neither ``auto`` nor a boolean that Ansible accepts.
     """
     if str(given).strip().lower() == AUTO:
         return None
@@ -123,7 +123,7 @@ def fail_on_of(given: Collection[str]) -> list[str]:
     for word in words:
         if word not in known:
             hint = did_you_mean(str(word), known)
-            raise OptionError("fail_on", f"{word!r} is none of {', '.join(known)}{hint}")
+            raise OptionError("fail_on", f"{word!r} is not one of {', '.join(known)}{hint}")
     return words
 
 
@@ -155,7 +155,7 @@ def _parsed(path: str, option: Option, value: Any) -> Any:
     if option.type == DURATION:
         return duration_of(path, value)
     if option.type == "list" and isinstance(value, list):
-        # A blank entry may be a node whose template gave nothing, so it is not dropped.
+        # An empty entry may be a node whose template rendered nothing, so it must not be dropped silently.
         for index, entry in enumerate(value):
             if isinstance(entry, str) and not list_of([entry], at_blanks=False):
                 raise OptionError(f"{path}[{index}]", "is empty: fill it in, or remove it and its comma")
@@ -189,7 +189,9 @@ def _checked_nodes(driver: str, options: DriverOptions, source: Source) -> Seque
     if source.strategy != _STATIC or not (options.erlang_names or options.keeps_table):
         return ()
     if config["verbatim"]:
-        raise OptionError("config.verbatim", f"is not for driver {driver!r}, which needs host and port apart")
+        raise OptionError(
+            "config.verbatim", f"is not supported by driver {driver!r}, which needs the host and the port separately"
+        )
     nodes = strategies.discover(source).nodes
     for index, (entry, node) in enumerate(zip(config["nodes"], nodes)):
         option = f"config.nodes[{index}]"
@@ -204,8 +206,8 @@ def _check_address(option: str, node: Node, has_address: bool, is_erlang: bool) 
     if has_address and ("/" in address or "@" in address):
         raise OptionError(f"{option}.address", "is not a host, host:port, or an HTTP or HTTPS URL")
     if is_erlang and (node.scheme or node.peer_port):
-        raise OptionError(option, "an Erlang node has no URL and no peer_port: write it as app@10.0.0.1:4371")
-    # With an address of its own the node answers by its real name, and the planner keeps it.
+        raise OptionError(option, "an Erlang node cannot have a URL or a peer_port. Write it as app@10.0.0.1:4371")
+    # A node with an explicit address answers under its real name, so the planner keeps it despite a typo.
     problem = None if has_address else why_not_a_host(address)
     if problem:
         example = "app@10.0.0.1 or app@10.0.0.1:4371" if is_erlang else "10.0.0.1 or 10.0.0.1:2379"
@@ -221,20 +223,20 @@ def check_taken(driver: str, options: DriverOptions, params: Mapping[str, Any]) 
     """
     for word in _OPTIONAL_FEATURES:
         if word not in options.takes and _value_at(word, params) is not None:
-            choices = ", ".join(map(_path, options.takes)) or "none of its kind"
-            raise OptionError(_path(word), f"is not for {driver} (which supports {choices}): leave it out")
+            choices = ", ".join(map(_path, options.takes)) or "no option of this kind"
+            raise OptionError(_path(word), f"is not supported by {driver} (which supports {choices}). Remove it")
     for reason, without in options.instead.items():
         value = _unless_builtin(options, reason, _value_at(reason, params))
         for word in without if value is not None else ():
             if _value_at(word, params) is not None:
                 given = f"{_path(reason)} {value!r}" if isinstance(value, str) else _path(reason)
-                raise OptionError(_path(word), f"cannot be combined with {given}: leave one of them out")
+                raise OptionError(_path(word), f"cannot be combined with {given}. Remove one of them")
 
 
-def _value_at(word: str, params: Mapping[str, Any]) -> Any:
+def _value_at(key_name: str, params: Mapping[str, Any]) -> Any:
     """Return the value of an option, or None if it is unset or false."""
     found: Any = params
-    for key in _path(word).split("."):
+    for key in _path(key_name).split("."):
         found = (found or {}).get(key)
     return None if found is False else found
 

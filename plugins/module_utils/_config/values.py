@@ -37,7 +37,7 @@ _ISO_DURATION = re.compile(
     + ")?"
 )
 _CLOCK = re.compile(r"([0-9]+):([0-5][0-9]):([0-5][0-9])")
-_DURATIONS = "write seconds such as 600, or a number with its unit such as 5s, 10m, 1h30m or 2d"
+_DURATION_HINT = "use seconds such as 600, or a number with a unit such as 5s, 10m, 1h30m or 2d"
 
 _TIME = re.compile(
     r"(?:(\d{4})([-/.])(\d\d?)\2(\d\d?)|(\d{4})(\d\d)(\d\d))"
@@ -46,7 +46,7 @@ _TIME = re.compile(
 )
 _OFFSET = re.compile(r"(?:Z|UTC|GMT)?(?:([+-])(\d\d?):?([0-5]\d)?)?(?: UTC)?", re.ASCII | re.IGNORECASE)
 _YEAR_LAST = re.compile(r"(\d\d?)[-/.](\d\d?)[-/.]\d\d(?:\d\d)?\b", re.ASCII)
-_TIMES = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone such as +01:00 or Europe/Berlin"
+_TIME_HINT = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone such as +01:00 or Europe/Berlin"
 
 # A comma in brackets belongs to a pattern, as in app@10.0.0.[1,2].
 _ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
@@ -63,7 +63,7 @@ def duration_of(option: str, given: Any, least: float = 0.0, most: float = math.
         raise OptionError(option, f"{given!r} is ambiguous, since systemd reads M as months: write m for minutes")
     seconds = _seconds(text.lower())
     if seconds is None or not math.isfinite(seconds):
-        raise OptionError(option, f"{given!r} is not a duration: {_DURATIONS}")
+        raise OptionError(option, f"{given!r} is not a duration: {_DURATION_HINT}")
     if not least <= seconds <= most:
         problem = f"less than {least:g}" if most == math.inf else f"not between {least:g} and {most:.0f}"
         raise OptionError(option, f"{given!r} is {problem} seconds")
@@ -101,7 +101,7 @@ def time_of(option: str, given: str) -> float:
     """
     text = " ".join(given.split())
     if (year_last := _YEAR_LAST.match(text)) and max(map(int, year_last.groups())) <= 12:
-        raise OptionError(option, f"{given!r} is ambiguous, since the day or the month may come first: {_TIMES}")
+        raise OptionError(option, f"{given!r} is ambiguous, since the day or the month may come first: {_TIME_HINT}")
     found = _TIME.fullmatch(text)
     if found:
         year, month, day, *clock = (int(part) for part in found.groups()[:-1] if part and part.isdigit())
@@ -110,11 +110,11 @@ def time_of(option: str, given: str) -> float:
             return datetime(year, month, day, hour, minute, second, tzinfo=_zone(found["zone"])).timestamp()
         except (ValueError, LookupError, OSError, ImportError):
             pass
-    raise OptionError(option, f"{given!r} is not a time: {_TIMES}")
+    raise OptionError(option, f"{given!r} is not a time: {_TIME_HINT}")
 
 
 def _zone(text: str) -> tzinfo:
-    """Parse an offset from UTC or the name of a zone. Abbreviations such as IST stand for several zones."""
+    """Parse a UTC offset or a time zone name. Abbreviations such as IST are ambiguous and are rejected."""
     if offset := _OFFSET.fullmatch(text):
         sign, hours, minutes = offset.groups()
         span = timedelta(hours=int(hours or 0), minutes=int(minutes or 0))
@@ -127,11 +127,11 @@ def _zone(text: str) -> tzinfo:
 
 
 def list_of(given: Iterable[Any], at_blanks: bool = True) -> list[Any]:
-    """Split the texts of a list at commas, semicolons and line ends, strip them, and drop empty ones.
+    """Split the strings in a list at commas, semicolons and newlines, strip the parts, and drop empty parts.
 
-    Ansible has already split a single text at its commas, and has kept the blanks. Entries that are not text stay.
+    Ansible has already split a single string at its commas, but has kept the spaces. Other entries are unchanged.
 
-    :param at_blanks: whether a blank separates entries too.
+    :param at_blanks: whether spaces also separate entries.
     """
     entry = re.compile(_ENTRY % (r"\s" if at_blanks else r"\r\n"))
     entries: list[Any] = []

@@ -1,34 +1,35 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract between a run and a driver.
+"""The base class of all drivers, and the contract between a run and a driver.
 
-A driver reads the members and carries out what was planned. It decides nothing: the planner says who leaves, the rules
-that the driver holds say how and in what order. A run does this with it, over and over::
+A driver reads the members and applies the plan. It makes no decisions: the planner decides which members leave, and
+the driver's rules decide how and in what order. Each round uses a driver like this::
 
     driver = driver_for(topology)
     try:
-        seen = await driver.observe(nodes, in_scope)
-        for stage in plan(discovery, seen, policy, driver.rules).stages:
+        observation = await driver.observe(nodes, in_scope)
+        for stage in plan(discovery, observation, policy, driver.rules).stages:
             await driver.perform(stage, nodes, outcomes.__setitem__)
-        seen = await driver.settle(nodes, in_scope, done)
+        observation = await driver.settle(nodes, in_scope, done)
     finally:
         await driver.close()
 
-**Order.** One method is called at a time, and one stage after the other. Within a stage the driver may carry out the
-actions side by side, or one after the other.
+**Order.** The run calls one method at a time, and applies stages in sequence. Within a stage, the driver may perform
+the actions concurrently or in sequence.
 
-**Concurrency.** Members are asked side by side, so that one that never answers costs one time-out, whatever their
-number. Each wait has an end.
+**Concurrency.** The driver queries members concurrently, so any number of unresponsive members costs one timeout.
+Every wait has a timeout.
 
-**Cancellation.** A run is interrupted by cancelling ``perform``, wherever it waits. What must not be left half done,
-such as a call with the look that verifies it, is a part of its own, see ``common/atomic.py``: it is finished, and no
-other one is begun. A second cancellation ends it at once. A part is as small as the system allows, and reports itself.
+**Cancellation.** A run is interrupted by cancelling ``perform`` at any ``await``. Work that must not be left half done,
+such as a call and its verification, runs as an atomic section (see ``common/atomic.py``). A section in progress
+finishes, and no new section starts. A second cancellation ends it immediately. Each section is as small as the system
+allows, and reports its own outcome.
 
-**Partial success.** One action that fails does not stop the others. Each is reported when it has ended: ``Done`` if the
-members show it, ``Failed`` if nothing of it goes on, ``Pending`` if the members are still at it, and ``Unknown`` if it
-may have been carried out or may be later. If the driver tries one again, its last outcome counts. After an ``Unknown``
-the driver begins nothing more. No outcome is raised.
+**Partial success.** A failed action does not stop the others. The driver reports each action when it ends: ``Done`` if
+the members confirm it, ``Failed`` if no part of it can still take effect, ``Pending`` if it is still in progress, and
+``Unknown`` if it may have taken effect or may still do so. If an action is retried, its last outcome counts. After an
+``Unknown``, the driver starts no further action. Outcomes are reported, never raised.
 """
 
 from __future__ import annotations
@@ -46,11 +47,13 @@ Report = Callable[[Action, Outcome], None]
 Problems = Mapping[Action, Optional[str]]
 """For each action the reason why it failed, or None if it is done."""
 _ALWAYS_QUERIED = 64
-NOT_ASKED = Unreachable("it was not asked: there are too many nodes that discovery does not list", phase="none")
+NOT_ASKED = Unreachable(
+    "the node was not queried, because the members list too many nodes that the source does not", phase="none"
+)
 
 
 class Phase(NamedTuple):
-    """One step in reading a member, with advice and a documentation link (``guide``) for when the step fails."""
+    """One step in reading a member, with advice and the path of a guide for when the step fails."""
 
     name: str
     advice: str
@@ -66,7 +69,7 @@ class Driver:
 
     preparation: str = ""
     """What the driver does before the first change of a run, as check mode reports it."""
-    phases: Sequence[Phase] = (Phase("view", "look at what reads the members", "architecture"),)
+    phases: Sequence[Phase] = (Phase("view", "check how the driver reads the members", "architecture.rst"),)
 
     _rules: Rules
 
@@ -76,11 +79,13 @@ class Driver:
         return self._rules
 
     def start_run(self) -> None:
-        """Forget what holds for one run only. A loop calls this before each of its runs."""
+        """Reset the state that is valid for only one run. A loop calls this before each run."""
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Read the views of the desired nodes, and of the in-scope peers that they list. A view that could not be read
-        is never an empty one: its node is in ``unreachable``, with the reason."""
+        """Read the views of the desired nodes and of the in-scope peers that they list.
+
+        A node whose view cannot be read goes into ``unreachable`` with the reason. It never gets an empty view.
+        """
         raise NotImplementedError
 
     async def settle(
@@ -90,10 +95,9 @@ class Driver:
         raise NotImplementedError
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
-        """Carry out the actions of a stage, and report the outcome of each that was begun. A prune is verified on the
-        members that stay.
+        """Perform the actions of a stage, and report the outcome of each action that was started.
 
-        :param stage: of links, it has either prunes or connects.
+        A prune must be verified on the remaining members. For links, a stage has either only prunes or only connects.
         """
         raise NotImplementedError
 

@@ -23,7 +23,7 @@ class Ip(NamedTuple):
 
 
 class Prefix(NamedTuple):
-    """The first ``length`` bits of IPv6 addresses."""
+    """An IPv6 prefix: the value of its bits, and their number."""
 
     bits: int
     length: int
@@ -35,16 +35,16 @@ _NAT64 = Prefix(0x0064FF9B << 64, 96)
 _LOCAL_NAT64 = Prefix(0x0064FF9B0001, 48)
 # RFC 6052 section 2.2
 _PREFIX_LENGTHS = (32, 40, 48, 56, 64, 96)
-# RFC 7050: 192.0.0.170 and 192.0.0.171, which a resolver with DNS64 makes the AAAA records of ipv4only.arpa of.
+# RFC 7050: 192.0.0.170 and 192.0.0.171, from which a DNS64 resolver synthesises the AAAA records of ipv4only.arpa.
 _IPV4_ONLY = (0xC00000AA, 0xC00000AB)
 _IPV4 = (1 << 32) - 1
-_BEHIND_THEM = (1 << 56) - 1
+_LOW_56_BITS = (1 << 56) - 1
 _MAY_BE_ADDRESS = re.compile(r"[0-9.]+$|[0-9A-Fa-f]*:").match
-# What is quickly seen; where it matches, the address is looked at.
+# Fast checks on the text of an address, which avoid parsing it in the common cases.
 _BYTES = frozenset(map(str, range(256)))
 _GROUP = "[1-9a-f][0-9a-f]{0,3}"
 _WITHOUT_ZEROS = re.compile(f"{_GROUP}(?::{_GROUP})*(?:::(?:{_GROUP}(?::{_GROUP})*)?)?")
-_MAY_BE_NO_HOST = re.compile(r"0\.|2[235]|::$|::ffff:|f[ef]", re.IGNORECASE).match
+_MAY_BE_UNUSABLE = re.compile(r"0\.|2[235]|::$|::ffff:|f[ef]", re.IGNORECASE).match
 
 
 def ip_of(text: str) -> Ip:
@@ -65,7 +65,7 @@ def text_of(ip: Ip) -> str:
     version, number = ip
     if version == 4:
         return socket.inet_ntop(socket.AF_INET, number.to_bytes(4, "big"))
-    if _is_in(number, _MAPPED):
+    if _has_prefix(number, _MAPPED):
         return f"::ffff:{text_of(Ip(4, number & _IPV4))}"
     return str(ipaddress.IPv6Address(number))
 
@@ -117,20 +117,20 @@ def same_address(text: str) -> str:
 def why_no_host(ip: Ip) -> Optional[str]:
     """Return why no host can be reached at an address, or None if the address is usable."""
     version, number = ip
-    if version == 6 and not _is_in(number, _MAPPED):
+    if version == 6 and not _has_prefix(number, _MAPPED):
         if number >> 118 == 0x3FA:
-            return "a link-local address leads nowhere without its zone"
+            return "a link-local address is unusable without a zone ID"
         is_not_unicast = not number or number >> 120 == 0xFF
     else:
         number &= _IPV4
         is_not_unicast = number in (0, _IPV4) or number >> 28 == 0xE
     # Unspecified, multicast, broadcast. DNS filters answer a blocked name with 0.0.0.0 or ::
-    return "no host has this address" if is_not_unicast else None
+    return "it is not a unicast address" if is_not_unicast else None
 
 
 def usable(texts: Sequence[str]) -> Sequence[str]:
     """Return the addresses at which a host can be reached."""
-    if not any(map(_MAY_BE_NO_HOST, texts)):
+    if not any(map(_MAY_BE_UNUSABLE, texts)):
         return texts
     return [text for text in texts if why_no_host(ip_of(text)) is None]
 
@@ -142,11 +142,11 @@ def stands_for(number: int, prefixes: Sequence[Prefix] = ()) -> Iterator[int]:
 
     :param prefixes: the network's own NAT64 prefixes, in addition to the well-known ones.
     """
-    if _is_in(number, _MAPPED) or _is_in(number, _NAT64):
+    if _has_prefix(number, _MAPPED) or _has_prefix(number, _NAT64):
         yield number & _IPV4
-    elif _is_in(number, _LOCAL_NAT64):
+    elif _has_prefix(number, _LOCAL_NAT64):
         yield from (_embedded(number, length) for length in _PREFIX_LENGTHS if length >= _LOCAL_NAT64.length)
-    yield from (_embedded(number, prefix.length) for prefix in prefixes if _is_in(number, prefix))
+    yield from (_embedded(number, prefix.length) for prefix in prefixes if _has_prefix(number, prefix))
 
 
 def may_stand_for(number: int) -> Sequence[int]:
@@ -173,8 +173,8 @@ def _embedded(number: int, length: int) -> int:
     """Extract the embedded IPv4 address. Bits 64 to 71 are skipped unless the prefix covers them (RFC 6052, 2.2)."""
     if length > 64:
         return number >> (96 - length) & _IPV4
-    return (number >> 64 << 56 | number & _BEHIND_THEM) >> (88 - length) & _IPV4
+    return (number >> 64 << 56 | number & _LOW_56_BITS) >> (88 - length) & _IPV4
 
 
-def _is_in(number: int, prefix: Prefix) -> bool:
+def _has_prefix(number: int, prefix: Prefix) -> bool:
     return number >> (128 - prefix.length) == prefix.bits

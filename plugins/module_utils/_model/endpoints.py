@@ -37,7 +37,7 @@ def parse_endpoint(text: str) -> Endpoint:
 
     An IPv6 address has a port only in brackets: ``fd00::1:2379`` is an address.
 
-    :raises ValueError: the text is none of these. The message is a predicate such as "has a path", and never quotes
+    :raises ValueError: the text is none of these. The message is a phrase such as "has a path", and never quotes
         the text, which may hold a password.
     """
     scheme, is_url, rest = text.partition("://")

@@ -1,8 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every error that the core raises on purpose. The plugins translate them once, at their edge, where each begins with
-the name of the topology."""
+"""The errors that the core raises deliberately. The plugins catch them and prefix the topology's name."""
 
 from __future__ import annotations
 
@@ -12,11 +11,11 @@ from typing import Any, Mapping, Optional, Sequence
 
 
 class ClusterError(Exception):
-    """The base: its text is for the user, and never holds a secret."""
+    """The base class of the collection's errors. The message is meant for users and never contains a secret."""
 
 
 class OptionError(ClusterError):
-    """An option of the topology is wrong; a retry will not help."""
+    """An option of the topology is invalid. Retrying will not help."""
 
     def __init__(self, option: str, problem: str) -> None:
         super().__init__(f"{option}: {problem}")
@@ -25,27 +24,28 @@ class OptionError(ClusterError):
 
 
 class MissingLibraryError(ClusterError):
-    """This Python does not have a library that a strategy or a driver needs. The text has the command that installs it.
+    """A strategy or driver needs a Python library that is not installed. The message has the install command.
 
-    :param requirement: as pip takes it, such as ``dnspython>=2.1``.
+    :param requirement: the pip requirement, such as ``dnspython>=2.1``.
     """
 
     def __init__(self, requirement: str, traceback: Optional[str] = None) -> None:
         command = " ".join(map(shlex.quote, (sys.executable or "python3", "-m", "pip", "install", requirement)))
-        super().__init__(f"the Python library {requirement} is missing; this installs it: {command}")
+        super().__init__(f"the Python library {requirement} is missing. Install it with: {command}")
         self.traceback = traceback
 
 
 class DiscoveryError(ClusterError):
-    """The source could not be read. It becomes a failed discovery, so it never removes a member."""
+    """The source could not be read. This results in a failed discovery, which never removes a member."""
 
 
 class UnreachableError(ClusterError):
-    """One member gave no answer.
+    """A member could not be queried.
 
-    ``silent``: it accepted the connection and then sent nothing. ``answers_as``: the name of the node that answered in
-    its place. ``hopeless``: the other members would fail as we did. ``phase``: the phase of its driver that failed;
-    empty for the last one.
+    ``silent``: the member accepted the connection but did not respond.
+    ``answers_as``: the name of a different node that answered at the member's address.
+    ``hopeless``: the other members cannot reach the member either.
+    ``phase``: the driver phase that failed. Empty means the last phase.
     """
 
     hopeless = False
@@ -63,13 +63,13 @@ class UnreachableError(ClusterError):
 
 
 class PortForwardError(UnreachableError):
-    """A port-forward cannot be opened, and the reason lies before the pod: credentials, API server or proxy."""
+    """A port-forward failed before it reached the pod, because of the credentials, the API server or a proxy."""
 
     phase = "port-forward"
 
 
 class FailedWithResult(ClusterError):
-    """It failed, and ``result`` is what the module returns all the same, with these warnings."""
+    """A failure after which the module still returns ``result`` and ``warnings``."""
 
     def __init__(self, problem: str, result: Mapping[str, Any], warnings: Sequence[str] = ()) -> None:
         super().__init__(problem)
@@ -78,7 +78,7 @@ class FailedWithResult(ClusterError):
 
 
 class RoundAborted(ClusterError):
-    """The current round cannot continue, and the text says why. It leaves the core as a :class:`RoundError`."""
+    """The current round cannot continue. Callers outside the core receive this as a :class:`RoundError`."""
 
 
 class RoundError(FailedWithResult):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Views as a graph. Every result is sorted, so that the order of the inputs does not matter."""
+"""Graph algorithms on the members' views. Results are sorted, so the order of the input does not matter."""
 
 from __future__ import annotations
 
@@ -11,16 +11,17 @@ from .observation import View
 
 
 def islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[str, ...], ...]:
-    """The connected components of the views, largest first, then by name. It is enough if one end lists a link.
+    """Return the connected components, largest first and then by name. A link counts even if only one end lists it.
 
-    :param among: the nodes that count; one that neither answered nor is linked to one that did is in no island.
+    :param among: the nodes to consider. A node belongs to no island unless it responded or is linked to a node that
+    did.
     """
     counted = frozenset(among)
     island_of: dict[str, set[str]] = {}
     for start in views:
         if start in counted and start not in island_of:
-            island = _reach(start, views, counted)
-            # Links count in both directions, but a node reached before may not list the nodes that list it.
+            island = _reachable_from(start, views, counted)
+            # Links count in both directions, but a node visited earlier may not list the nodes that list it.
             known = {id(island_of[name]): island_of[name] for name in island if name in island_of}
             island.update(*known.values())
             island_of.update(dict.fromkeys(island, island))
@@ -28,33 +29,35 @@ def islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[st
     return tuple(sorted((tuple(sorted(island)) for island in found.values()), key=lambda one: (-len(one), one)))
 
 
-def _reach(start: str, views: Mapping[str, View], counted: frozenset[str]) -> set[str]:
-    """The nodes that the views lead to, from one to the next. It is cheap in a whole mesh: one step reaches all."""
+def _reachable_from(start: str, views: Mapping[str, View], counted: frozenset[str]) -> set[str]:
+    """Return the nodes reachable from ``start`` through the views. In a full mesh this takes a single step."""
     reached = {start}
-    edge = {start}
-    while edge and len(reached) < len(counted):
-        edge = set().union(*(views[name].linked for name in edge if name in views)) & counted
-        edge -= reached
-        reached |= edge
+    frontier = {start}
+    while frontier and len(reached) < len(counted):
+        frontier = set().union(*(views[name].linked for name in frontier if name in views)) & counted
+        frontier -= reached
+        reached |= frontier
     return reached
 
 
 def missing_links(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
-    """Both directions of every link among nodes that answered which one end or both do not list, or list but have not
-    finished with. Nodes that lack nothing are left out."""
+    """Map each responding node to the responding peers with which its link is missing, one-sided or unsynchronised.
+
+    Each link appears in both directions. Nodes with no missing links are omitted.
+    """
     answering = frozenset(among) & frozenset(views)
     missing: dict[str, set[str]] = {}
     for name in answering:
         view = views[name]
-        sound = view.linked if view.synced is None else view.linked & view.synced
-        for peer in answering - sound - {name}:
+        established = view.linked if view.synced is None else view.linked & view.synced
+        for peer in answering - established - {name}:
             missing.setdefault(name, set()).add(peer)
             missing.setdefault(peer, set()).add(name)
     return missing
 
 
 def missing_inside_islands(views: Mapping[str, View], among: Collection[str]) -> dict[str, set[str]]:
-    """The same for each island on its own: links between islands are not missed."""
+    """Return the missing links within each island, ignoring links between islands."""
     missing: dict[str, set[str]] = {}
     for island in islands(views, among):
         missing.update(missing_links(views, island))
@@ -62,7 +65,7 @@ def missing_inside_islands(views: Mapping[str, View], among: Collection[str]) ->
 
 
 def cover(missing: Mapping[str, Collection[str]]) -> tuple[str, ...]:
-    """A small set of nodes, chosen greedily, that has an end of every missing link. Those with most come first."""
+    """Return a greedy vertex cover of the missing links, starting with the node that lacks the most."""
     left = {name: set(peers) for name, peers in missing.items()}
     chosen = []
     while left:

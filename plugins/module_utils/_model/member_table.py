@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Membership by a table that the cluster itself keeps, as plain frozen data. Nothing in here does I/O."""
+"""Immutable data types for a cluster that keeps its own member table."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
 
 class TableSystem(NamedTuple):
-    """A system with a member table that a link driver finds on its nodes, and the advice for it.
+    """A system with its own member table that a link driver detected on its nodes, with advice for users.
 
-    ``allows_connects``: a new link does it no harm. The other fields complete messages: how a member leaves, how a node
-    gets in, how to configure the topology, and how to end a partition.
+    ``allows_connects``: whether a new link is harmless to the system. The ``to_*`` fields are message fragments that
+    explain how to remove a member, add a node, configure the topology, and end a partition.
     """
 
     name: str
@@ -30,10 +30,9 @@ class TableSystem(NamedTuple):
 
 
 class TableReport(NamedTuple):
-    """A member table that a member with links reports: links alone do not decide who is a member there.
+    """A linked member's report that it has its own member table, so links alone do not determine membership.
 
-    ``partitions``: the members from which this one is partitioned, as the system itself reports; None if it did not
-    answer in time.
+    ``partitions``: the members from which the system reports it is partitioned, or None if that query timed out.
     """
 
     system: TableSystem
@@ -41,15 +40,19 @@ class TableReport(NamedTuple):
 
 
 class Entry(NamedTuple):
-    """One member of a table.
+    """One member in a member table.
 
-    ``name``: by which a plan knows it. ``names``: all that it has; ``scope`` and ``protect`` match any of them. ``id``:
-    that of the system. ``state``: RUNS if it answered and is not cut off from the others. Otherwise SILENT, or DEAD if
-    most voters report that they have lost it too, or UNSTARTED if it has never run. ``voter``: whether its vote counts.
-    ``may_be``: the desired node that gives no answer and could be this member. ``why``: why a SILENT one is not known
-    to be dead. ``only``: what nobody else has, such as ``queue:shop/orders``. ``todo``: what a person has to do so that
-    it starts, and ``start`` the same as variables for its environment. ``ours``: whether an earlier run has added it,
-    and nobody else.
+    ``name``: the name used in plans.
+    ``id``: the system's own member ID.
+    ``state``: RUNS if the member responded and is not cut off, UNSTARTED if it has never run, DEAD if a majority of
+    voters also reports it lost, and otherwise SILENT.
+    ``names``: all of the member's names. ``scope`` and ``protect`` match any of them.
+    ``voter``: whether the member has a vote.
+    ``may_be``: an unreachable desired node that could be this member.
+    ``todo``: instructions for starting the member. ``start`` has the same settings as environment variables.
+    ``ours``: whether an earlier run added the member.
+    ``why``: why a SILENT member is not known to be dead.
+    ``only``: the data that no other member holds, such as ``queue:shop/orders``.
     """
 
     name: str
@@ -61,16 +64,18 @@ class Entry(NamedTuple):
     todo: str = ""
     ours: bool = False
     start: tuple[tuple[str, str], ...] = ()
-    why: str = "most voters do not report that they have lost it"
+    why: str = "a majority of voters has not reported it as down"
     only: tuple[str, ...] = ()
 
 
 class Details(NamedTuple):
-    """What users are shown about a member. No plan depends on it. Each value is None if it is unknown.
+    """Information about a member that is only displayed and never affects a plan. Unknown values are None.
 
-    ``display_name``: a name that does not depend on whether the source lists the member. ``endpoint``: where it serves
-    clients. ``lag``: by how many log entries it is behind the leader. ``holds``: how many it has of each kind of thing,
-    such as ``{"queues": 12}``. ``db_size``: in bytes.
+    ``display_name``: a name that stays the same whether or not the source lists the member.
+    ``endpoint``: the client endpoint.
+    ``lag``: the number of log entries by which the member is behind the leader.
+    ``holds``: a count for each kind of data, such as ``{"queues": 12}``.
+    ``db_size``: in bytes.
     """
 
     display_name: Optional[str] = None
@@ -85,14 +90,18 @@ class Details(NamedTuple):
 
 @dataclass(frozen=True)
 class MemberTable:
-    """The table of one cluster.
+    """The member table of one cluster.
 
-    ``leader``: its name, None if there is none. ``leads``: whether there has to be one. ``doubt``: why this list may
-    not be true or may not be changed now, empty if a request has passed through the log and all members list the same.
-    ``parted``: whether that is since members were parted from each other. ``missing``: the desired nodes that are to
-    be in it and are not. ``strangers``: those of them that answer and belong elsewhere -> what they are, and what to
-    do. ``lacking``: members that are to be given copies of what others have. ``note``: what users are to know of it,
-    whatever is planned. ``details``: by member name. They change with each write, so two tables are equal without them.
+    ``leader``: the leader's name, or None if there is no leader.
+    ``doubt``: why the table may be wrong or must not be changed now. Empty if a request has passed through the
+    replicated log and all members report the same table.
+    ``missing``: the desired nodes that are not members yet.
+    ``strangers``: the missing nodes that belong to another cluster, each with a description and advice.
+    ``leads``: whether the system needs a leader.
+    ``parted``: whether the cause of ``doubt`` is a partition.
+    ``lacking``: the members that still need replicas.
+    ``note``: a warning for users, independent of the plan.
+    ``details``: display information by member name. It changes with every write, so comparisons ignore it.
     """
 
     system: str
@@ -124,17 +133,17 @@ class MemberTable:
 
     @cached_property
     def running(self) -> tuple[Entry, ...]:
-        """The voters that answered."""
+        """The voters that are running."""
         return tuple(entry for entry in self.voters if entry.state == RUNS)
 
     @cached_property
     def alive(self) -> frozenset[str]:
-        """All that answered, also those without a vote."""
+        """The names of all running members, including non-voters."""
         return frozenset(entry.name for entry in self.entries if entry.state == RUNS)
 
     @property
     def agrees(self) -> bool:
-        """Whether the members can decide on a change."""
+        """Whether the cluster can commit a change: it has a leader, or a quorum if the system has no leader."""
         return self.leader is not None if self.leads else self.tolerance >= 0
 
     @property
@@ -143,10 +152,10 @@ class MemberTable:
 
     @property
     def tolerance(self) -> int:
-        """How many voters may still fail; below 0 there is no quorum."""
+        """The number of further voter failures that the cluster tolerates. Negative if the quorum is lost."""
         return len(self.running) - self.quorum
 
 
 def quorum_of(voters: int) -> int:
-    """How many of so many voters have to agree."""
+    """Return the size of a majority of ``voters``."""
     return voters // 2 + 1

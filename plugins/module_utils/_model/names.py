@@ -43,10 +43,10 @@ def why_not_a_host(text: str) -> Optional[str]:
 
 
 def loose_name(name: str) -> str:
-    """Return a key that is equal for all names by which a person may mean one node.
+    """Return a key that is equal for all spellings of a node's name.
 
-    It ignores surrounding blanks, letter case, a final dot, a port, the scheme of a URL, and the spelling of an IP
-    address. Use it only to keep a member: two nodes can have the same key.
+    The key ignores surrounding spaces, letter case, a final dot, a port, a URL scheme, and the notation of an IP
+    address. Use it only to keep a member, never to remove one: two different nodes can have the same key.
     """
     base, at, host = _URL.sub(r"\1", name.strip()).rpartition("@")
     if with_port := _WITH_PORT.fullmatch(host):
@@ -66,15 +66,18 @@ def is_basename(text: Any) -> bool:
 def check_basename(option: str, text: Any) -> None:
     """Raise :class:`OptionError` unless the text is a valid basename."""
     if not is_basename(text):
-        raise OptionError(option, f"{text!r} is not the part of a node name before its '@'")
+        raise OptionError(
+            option,
+            f"{text!r} is not a valid basename (the part of a node name before '@'). Use only letters, digits, '_' "
+            "and '-'",
+        )
 
 
 def name_of(option: str, basename: Optional[str], host: str) -> str:
     """Build the name of a node that a strategy found.
 
-    :param basename: the part before the ``@`` from the topology; None if the cluster knows its nodes by ``host`` alone,
-        as systems other than Erlang's do.
-    :raises OptionError: it is not a valid name.
+    :param basename: the part before the ``@``, or None for non-Erlang systems that name nodes by ``host`` alone.
+    :raises OptionError: the resulting name is invalid.
     """
     return check_name(option, f"{basename}@{host}" if basename else host)
 
@@ -89,6 +92,7 @@ def check_name(option: str, name: Any) -> str:
     if not _OTHER_NAME.fullmatch(name):
         raise OptionError(
             option,
-            f"{name!r} is not a name: up to 255 letters, digits and characters of _.:%- that begin with none of .%-",
+            f"{name!r} is not a valid name. Use up to 255 letters, digits and characters from _.:%-, and do not start "
+            "with any of .%-",
         )
     return name

@@ -16,7 +16,7 @@ TERMINATING = "terminating"
 NODE_STATES = (READY, NOT_READY, TERMINATING)
 
 ADDRESSES = "addresses"
-"""The attribute that has every address of a node, where its source knows several."""
+"""The node attribute that lists all of a node's addresses, if the source reports several."""
 
 PORT_DETAILS = ("port_is_hint", "scheme", "peer_port")
 
@@ -26,12 +26,14 @@ FAILED = "failed"
 
 
 class Node(NamedTuple):
-    """One desired member: ``name`` is what the cluster calls it, ``address`` where the control side reaches it, and
-    ``state`` one of NODE_STATES.
+    """A desired member, as the source reports it.
 
-    ``port``: where the control side reaches the node. ``port_is_hint``: the source does not say which protocol the port
-    serves, so a driver tries its usual port first. ``scheme``: ``http`` or ``https``, if the node was given as a URL.
-    ``peer_port``: where other members reach the node, in a system that has a separate port for them.
+    ``name``: the node's name in the cluster.
+    ``address``, ``port``: where the controller connects to the node.
+    ``state``: one of NODE_STATES.
+    ``port_is_hint``: the source does not state the port's protocol, so a driver tries its usual port first.
+    ``scheme``: ``http`` or ``https``, if the node was given as a URL.
+    ``peer_port``: the port for other members, in systems that have a separate one.
     """
 
     name: str
@@ -55,11 +57,12 @@ class Node(NamedTuple):
 
 
 class Answered(NamedTuple):
-    """One answer that a discovery was made from, of a source whose answers may come from a cache.
+    """One answer from a source that may be cached, such as DNS.
 
-    ``question`` names the query and ``server`` the server that answered. ``asked`` is the time of the query, in seconds
-    on the monotonic clock of the host that asked. ``ttl``: seconds for which the answer may be cached from then on.
-    ``from_source``: the server says that it is the source itself, and that it asks no other.
+    ``question``, ``server``: the query, and the server that answered it.
+    ``asked``: the time of the query, in seconds on the querying host's monotonic clock.
+    ``ttl``: the seconds from then on for which the answer may be cached.
+    ``from_source``: the server claims to be authoritative and does not forward queries.
     """
 
     question: str
@@ -71,13 +74,16 @@ class Answered(NamedTuple):
 
 @dataclass(frozen=True)
 class Discovery:
-    """The result of a strategy. Only the three constructors below make one, so that a status always has its reason.
+    """The result of querying a source. Use the three constructors below, so that each status has its reasons.
 
-    The first of several nodes with the same name wins. ``ttl``: its time to live in seconds, if the source gives one.
-    ``answers``: the answers that it was made from, if a cache may have given them. ``still_running``: names that are
-    missing from the source's list and that a second witness still lists; only a discovery that confirms another one
-    asks for them. ``samples``: it is the union of answers each of which lacks a node of another one.
-    ``notes``: messages for users although nothing is missing.
+    If several nodes have the same name, the first is kept.
+
+    ``ttl``: the time to live in seconds, if the source gives one.
+    ``answers``: the underlying answers, if they may be cached.
+    ``still_running``: unlisted names that the source's cross-check still finds. Only a confirming discovery queries the
+    cross-check.
+    ``samples``: the discovery is the union of answers that each omitted a node listed by another.
+    ``notes``: messages for users that do not make the discovery partial.
     """
 
     nodes: tuple[Node, ...]
@@ -92,21 +98,21 @@ class Discovery:
 
     @classmethod
     def complete(cls, nodes: Sequence[Node], authoritative: bool = True) -> Discovery:
-        """Everything that the source knows was read."""
+        """Build a discovery for a source that was read in full."""
         return cls(_first_of_each_name(nodes), COMPLETE, (), authoritative)
 
     @classmethod
     def partial(cls, nodes: Sequence[Node], reasons: Sequence[str], authoritative: bool = True) -> Discovery:
-        """Something was read and something is known to be missing: it can connect, it never prunes."""
+        """Build a discovery that is known to lack nodes. It allows connects but never prunes."""
         if not reasons:
-            raise ValueError("a partial discovery says why it is partial")
+            raise ValueError("a partial discovery needs at least one reason")
         return cls(_first_of_each_name(nodes), PARTIAL, tuple(reasons), authoritative)
 
     @classmethod
     def failed(cls, reasons: Sequence[str], authoritative: bool = True) -> Discovery:
-        """Nothing is known. It has no nodes, and no plan is made from it."""
+        """Build a discovery for a source that could not be read. It has no nodes and cannot be planned from."""
         if not reasons:
-            raise ValueError("a failed discovery says why it failed")
+            raise ValueError("a failed discovery needs at least one reason")
         return cls((), FAILED, tuple(reasons), authoritative)
 
     @cached_property

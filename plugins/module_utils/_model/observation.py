@@ -12,20 +12,22 @@ from typing import AbstractSet, Mapping, Optional
 
 from .member_table import MemberTable, TableReport
 
-DISAGREE = "do not agree on who is in the cluster and runs"
+DISAGREE = "disagree about which members exist and are running"
 
 
 @dataclass(frozen=True)
 class View:
-    """The peers that one observer lists.
+    """The peers that one member (the observer) reports.
 
-    ``synced`` are the peers with which the observer has finished its own bookkeeping, None where
-    the system has no such notion. ``down`` are the peers that it lists and reports unreachable, ``linked`` all others.
-    ``stopping``: the observer reports that it is stopping. ``hidden``: it takes no part in a transitive mesh, so each
-    of its links is made alone. ``rejoined``: another run made it leave and rejoin lately. ``holds`` names the data that
-    it has stored, if a connect would delete it. ``rare`` has the data of which not all members have a copy: each
-    member that has one, with a name for the data. ``table`` is None where the links are the membership. ``busy``: the
-    name of its bookkeeping process if that does not answer, so that ``synced`` is empty.
+    ``synced``: the peers with which the observer has finished synchronising, or None if the system has no such step.
+    ``down``: the peers that the observer reports as unreachable. ``linked`` has all other peers.
+    ``stopping``: the observer reports that it is stopping.
+    ``hidden``: the observer is not part of the transitive mesh, so each of its links must be made separately.
+    ``rejoined``: another run recently made the observer leave and rejoin.
+    ``holds``: the names of the observer's data that a connect would delete.
+    ``rare``: ``(member, data name)`` pairs for data that is not replicated to all members.
+    ``table``: the observer's own member table, or None if links determine membership.
+    ``busy``: the name of the observer's membership process if it does not respond. ``synced`` is then empty.
     """
 
     observer: str
@@ -47,10 +49,13 @@ class View:
 
 @dataclass(frozen=True)
 class Unreachable:
-    """Why a node gave no view. ``silent``: it accepted our connection and never answered, so that it would not answer a
-    member either; otherwise one may still reach it. ``answers_as``: the name under which another node answered there.
-    ``hopeless``: no member will reach it, such as one that does not run. ``phase``: the driver's that failed, if one
-    did; empty is the last one."""
+    """The reason why a node's view could not be read.
+
+    ``silent``: the node accepted the connection but never responded, so it would not respond to a member either.
+    ``answers_as``: the name of a different node that answered at this address.
+    ``hopeless``: no member can reach the node either, for example because it is not running.
+    ``phase``: the driver phase that failed. Empty means the last phase.
+    """
 
     reason: str
     silent: bool = False
@@ -61,29 +66,31 @@ class Unreachable:
 
 @dataclass(frozen=True)
 class Observation:
-    """The views of all nodes that answered, and why the others did not. ``member_table``: that of a cluster in which
-    links decide nothing."""
+    """The views of all nodes that responded, and the reasons why the others did not.
+
+    ``member_table`` is set for a cluster whose membership is a table instead of links.
+    """
 
     views: Mapping[str, View]
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)
     member_table: Optional[MemberTable] = None
 
     def names_of(self, member: str) -> tuple[str, ...]:
-        """All of its names, any of which the policy's patterns may match."""
+        """Return all names of a member. The policy's patterns may match any of them."""
         entry = self.member_table.by_name.get(member) if self.member_table else None
         return (member, *(entry.names if entry else ()))
 
     def listed_as(self, member: str, known: Mapping[str, str]) -> str:
-        """The name by which the source lists a member, or did.
+        """Return the name under which the source lists or last listed a member.
 
-        :param known: see :class:`Absence`.
+        :param known: maps member IDs to their names in the source.
         """
         entry = self.member_table.by_name.get(member) if self.member_table else None
         return known.get(entry.id, member) if entry else member
 
     @cached_property
     def members(self) -> frozenset[str]:
-        """All nodes that answered or are listed by one that did."""
+        """All nodes that responded, and all peers that they list."""
         listed = frozenset().union(*(view.peers for view in self.views.values()))
         return listed | frozenset(self.views)
 
@@ -94,13 +101,13 @@ class Observation:
 
     @cached_property
     def alive(self) -> frozenset[str]:
-        """All nodes that answered or are linked to one that did."""
+        """All nodes that responded, and all peers that they are linked to."""
         running = self.member_table.alive if self.member_table else ()
         return frozenset(self.views).union(running, *(view.linked for view in self.views.values()))
 
     @cached_property
     def unsettled(self) -> Mapping[str, str]:
-        """All nodes that a member lists and has not finished with, each with the first such member by name."""
+        """Maps each node whose link is not synchronised yet to the first member, by name, that reports this."""
         reported_by: dict[str, str] = {}
         for name, view in sorted(self.views.items()):
             if view.synced is not None:
@@ -110,11 +117,10 @@ class Observation:
 
     @cached_property
     def parted(self) -> Mapping[str, str]:
-        """For systems in which each member lists all the others: the members that disagree with another one on who is a
-        member, or that it runs, each with the first such other one by name.
+        """Maps each member to the first other member, by name, that disagrees with it on which members exist and run.
 
-        A member with an empty list has none yet, or has lost it, and does not count. Nor do two that never met: neither
-        lists the other.
+        This applies to systems in which each member lists all others. A member with an empty list is ignored, because
+        it has no list yet or has lost it. Two members that do not list each other have never met and do not disagree.
         """
         parted: dict[str, str] = {}
         listing = sorted(name for name, view in self.views.items() if view.peers and not view.stopping)
@@ -126,7 +132,7 @@ class Observation:
 
     @cached_property
     def disagreement(self) -> Optional[str]:
-        """The first two members that disagree, in words."""
+        """A message that names the first two members that disagree, or None."""
         return " and ".join(min(self.parted.items())) + f" {DISAGREE}" if self.parted else None
 
     @staticmethod
@@ -137,7 +143,7 @@ class Observation:
         return not both_run or one.peers | {one.observer} != other.peers | {other.observer}
 
     def with_ours(self, ids: AbstractSet[str]) -> Observation:
-        """The same, where the members with these ids are marked as added by an earlier run."""
+        """Return a copy in which the members with these IDs are marked as added by an earlier run."""
         if not self.member_table or not ids:
             return self
         entries = tuple(entry._replace(ours=entry.id in ids) for entry in self.member_table.entries)
@@ -145,5 +151,5 @@ class Observation:
 
     @cached_property
     def tables(self) -> Mapping[str, TableReport]:
-        """The table of every observer that has one, in the order of their names."""
+        """The table report of each observer that has one, ordered by observer name."""
         return {name: view.table for name, view in sorted(self.views.items()) if view.table}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a strategy or a driver declares its options and what it can do, and a topology whose options are checked."""
+"""The types with which strategies and drivers declare their options and capabilities, and the validated topology."""
 
 from __future__ import annotations
 
@@ -15,26 +15,26 @@ from .policy import Policy
 from .suggestions import did_you_mean
 
 Spec = Mapping[str, Mapping[str, Any]]
-"""An argument spec, as Ansible has it."""
+"""An Ansible argument spec."""
 
 CALLS = ("connect", "disconnect", "list_nodes")
 FENCE = "fence"
 A_DAY = 86400
 DURATION = "duration"
-"""The type of an option that takes a duration. It is text for Ansible, and seconds once it is parsed."""
+"""The option type for durations. Ansible sees a string, which is later parsed into seconds."""
 
 
 def any_value(option: str, value: Any) -> None:
-    """Accept it."""
+    """Accept any value. This is the default check of an option."""
 
 
 @dataclass(frozen=True)
 class Option:
-    """One option. One with neither ``default`` nor ``required`` may be left unset.
+    """The declaration of one option. Without ``default`` and ``required``, the option may be left unset.
 
-    ``type``, ``elements``, ``no_log`` and ``options`` are those of an argument spec, and the same in all strategies, or
-    all drivers, that have an option of this name. ``check`` takes the path of the option and its value, and raises
-    :class:`OptionError` if the value is out of its range.
+    ``type``, ``elements``, ``no_log`` and ``options`` mean the same as in an argument spec. They must be identical in
+    all strategies, or all drivers, that share the option's name. ``check`` receives the option's path and value, and
+    raises :class:`OptionError` if the value is out of range.
     """
 
     type: str = "str"
@@ -49,7 +49,7 @@ class Option:
 
     @property
     def spec(self) -> dict[str, Any]:
-        """Its entry in an argument spec."""
+        """The option's entry in an Ansible argument spec."""
         entry = {"elements": self.elements, "no_log": self.no_log, "options": self.options}
         kind = "str" if self.type == DURATION else self.type
         return {"type": kind, **{key: value for key, value in entry.items() if value}}
@@ -68,18 +68,18 @@ def seconds(default: float) -> Option:
 
 
 def basename() -> Option:
-    """The part of all nodes' names before the ``@``."""
+    """Declare the option for the part of node names before the ``@``."""
     return Option(check=check_basename)
 
 
 def _check_port(option: str, value: int) -> None:
     if not 0 < value < 65536:
-        raise OptionError(option, f"{value!r} is not a port")
+        raise OptionError(option, f"{value!r} is not a port from 1 to 65535")
 
 
 def _check_positive(option: str, value: float) -> None:
     if not 0 < value <= A_DAY:
-        raise OptionError(option, f"{value!r} is not more than 0 and up to {A_DAY}")
+        raise OptionError(option, f"{value!r} must be greater than 0 and at most {A_DAY}")
 
 
 @dataclass(frozen=True)
@@ -97,26 +97,26 @@ class Options:
         return {name: option.spec for name, option in self.options.items()}
 
     def own(self, values: Mapping[str, Any]) -> dict[str, Any]:
-        """Those of the values that are of its options."""
+        """Return only the values that belong to these options."""
         return {name: value for name, value in values.items() if name in self.options}
 
 
 def as_given(config: dict[str, Any]) -> dict[str, Any]:
-    """Accept them."""
+    """Return the config unchanged. This is the default for a strategy without cross-option checks."""
     return config
 
 
 def any_source(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
-    """Accept the source, whichever it is."""
+    """Accept any strategy. This is the default for a driver's ``check_source``."""
 
 
 def any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> Sequence[str]:
-    """Accept the nodes without a warning."""
+    """Accept any nodes without a warning. This is the default for a driver's ``check_nodes``."""
     return ()
 
 
 def overridden_ports(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> list[str]:
-    """Return a warning if a port in ``driver_config`` is used in place of ports that are listed, by node name."""
+    """Return a warning if a port in ``driver_config`` overrides the ports in ``listed`` (keyed by node name)."""
     names = [name for name, own in listed.items() if port and own not in (None, port)]
     if not names:
         return []
@@ -127,23 +127,23 @@ def overridden_ports(option: str, port: Optional[int], listed: Mapping[str, Opti
 
 
 def never(config: Mapping[str, Any]) -> bool:
-    """Say no of any options."""
+    """Return False for any config."""
     return False
 
 
 @dataclass(frozen=True)
 class StrategyOptions(Options):
-    """What a strategy takes, and what its source can do.
+    """The options of a strategy, and the capabilities of its source.
 
-    source: the options that say which source it is. The others say how it is asked, and with whose rights.
-    together: takes the whole ``config``, checks what depends on several options, and fills in what follows from them.
-    authoritative: it can list every node, so that a node which a complete answer lacks may be pruned.
-    watchable: it reports changes by itself, so that it need not be polled.
-    has_ttl: its answers have a time to live.
-    samples: a complete answer may be a random part of the list.
-    lacks_not_ready: a complete answer lacks members that run and are not ready.
-    has_witness: whether a discovery that confirms another one asks a second witness, see ``Discovery.still_running``.
-    asks_kubernetes: ``config`` says how to reach an API server of Kubernetes, which forwards ports to the nodes.
+    ``source``: the options that identify the source, as opposed to connection settings and credentials.
+    ``together``: checks the rules that span several options, and returns ``config`` with derived values filled in.
+    ``authoritative``: the source can list every node, so a node missing from a complete answer may be pruned.
+    ``watchable``: the source pushes changes, so it does not have to be polled.
+    ``has_ttl``: answers have a time to live.
+    ``samples``: a complete answer may be a random subset of the nodes.
+    ``lacks_not_ready``: a complete answer omits members that are running but not ready.
+    ``has_witness``: returns whether a confirming discovery queries a cross-check; see ``Discovery.still_running``.
+    ``asks_kubernetes``: ``config`` describes a Kubernetes API server, which can forward ports to the nodes.
     """
 
     source: tuple[str, ...] = ()
@@ -158,25 +158,25 @@ class StrategyOptions(Options):
 
     @property
     def may_lack_live(self) -> bool:
-        """Whether a complete answer may lack a live member, so that it has to be missing for minutes."""
+        """Whether a complete answer may omit a live member, which then must be absent for minutes before a prune."""
         return self.samples or self.lacks_not_ready
 
 
 @dataclass(frozen=True)
 class DriverOptions(Options):
-    """What a driver takes.
+    """The options and capabilities of a driver.
 
-    erlang_names: every node's name must have the form ``<base>@<host>``.
-    takes: which of CALLS and FENCE it supports. What it does not take is an error.
-    policy: which of the policy's driver-specific keys it uses. Setting another one gives a warning.
-    instead: option -> the options, those of ``takes`` among them, that cannot be combined with it.
-    other_driver: the option whose value names the driver that is meant, an old name for it.
-    own_way: values of CALLS that mean the driver's own way, as if left out.
-    keeps_table: the cluster itself keeps a table of its members, so that it tells who is one.
-    check_source: takes ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` where the
-        one does not go with the other.
-    check_nodes: takes ``driver_config`` and the nodes of a static list, and returns warnings or raises
-        :class:`OptionError`.
+    ``erlang_names``: every node name must have the form ``<base>@<host>``.
+    ``takes``: the entries of CALLS and FENCE that the driver supports. Setting any other is an error.
+    ``policy``: the driver-specific policy keys that the driver uses. Setting any other causes a warning.
+    ``instead``: maps an option to the options, including those in ``takes``, that cannot be combined with it.
+    ``other_driver``: a legacy option whose value selects a different driver.
+    ``own_way``: values of CALLS that spell out the built-in behaviour, and are treated as unset.
+    ``keeps_table``: the cluster keeps a member table, which determines membership.
+    ``check_source``: receives ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` if
+    they are incompatible.
+    ``check_nodes``: receives ``driver_config`` and the nodes of a static list, and returns warnings or raises
+    :class:`OptionError`.
     """
 
     erlang_names: bool = False
@@ -191,18 +191,16 @@ class DriverOptions(Options):
 
 
 def check_known(option: str, value: Any, known: Collection[str]) -> None:
-    """
-    :raises OptionError: there is no strategy, or no driver, of that name.
-    """
+    """Raise :class:`OptionError` unless the value is the name of a known strategy or driver."""
     if value not in known:
         hint = did_you_mean(str(value), known)
         raise OptionError(option, f"{value!r} is unknown, choose one of {', '.join(sorted(known))}{hint}")
 
 
 def check_own(option: str, chosen: str, options: Options, given: Iterable[str]) -> None:
-    """
+    """Raise :class:`OptionError` if a given key is not an option of the chosen strategy or driver.
+
     :param option: ``config`` or ``driver_config``, whose keys are ``given``.
-    :raises OptionError: the chosen strategy or driver does not have one of these options.
     """
     for key in sorted(given):
         if key not in options.names:
@@ -214,7 +212,7 @@ def check_own(option: str, chosen: str, options: Options, given: Iterable[str]) 
 
 @dataclass(frozen=True)
 class Source:
-    """Where the desired membership comes from: a strategy and its whole config, defaults filled in."""
+    """The source of the desired membership: a strategy and its config, with defaults filled in."""
 
     topology: str
     strategy: str
@@ -224,9 +222,12 @@ class Source:
 
 @dataclass(frozen=True)
 class Topology:
-    """One cluster to keep whole. The driver decides which values ``connect``, ``disconnect`` and ``list_nodes`` may
-    have; None is its own way. ``paused_until``: nothing is changed before that time, in seconds since 1970.
-    ``warnings`` name the options that have no effect."""
+    """The validated settings for one managed cluster.
+
+    ``connect``, ``disconnect``, ``list_nodes``: driver-specific overrides. None selects the built-in behaviour.
+    ``paused_until``: the Unix time before which nothing is changed.
+    ``warnings``: messages about options that have no effect.
+    """
 
     source: Source
     driver: str

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What came of an action, as plain frozen data."""
+"""The possible outcomes of an action."""
 
 from __future__ import annotations
 
@@ -11,20 +11,22 @@ from typing import Union
 
 @dataclass(frozen=True)
 class Done:
-    """The action is carried out, and the members show it."""
+    """The action succeeded, and the members confirm it."""
 
 
 @dataclass(frozen=True)
 class Failed:
-    """The action is not carried out, and will not be: nothing of it goes on."""
+    """The action failed, and no part of it can still take effect."""
 
     reason: str
 
 
 @dataclass(frozen=True)
 class Pending:
-    """The members say that they are still carrying it out. ``progress`` says how far they are, in words. ``is_change``:
-    whether this call has changed their list."""
+    """The members report that the action is still in progress.
+
+    ``progress``: a description of the progress. ``is_change``: whether this call changed the member list.
+    """
 
     reason: str
     progress: str = ""
@@ -33,7 +35,7 @@ class Pending:
 
 @dataclass(frozen=True)
 class Unknown:
-    """It may have been carried out, or may be later: the call timed out after it was sent, say."""
+    """The action may have taken effect or may still do so, for example because the call timed out after it was sent."""
 
     reason: str
 

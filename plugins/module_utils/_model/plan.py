@@ -18,12 +18,13 @@ REFUSE = "refuse"
 
 
 class Action(NamedTuple):
-    """One line of a plan.
+    """One decision in a plan: connect, prune, keep or refuse a node.
 
-    ``observer`` is the member on which the call is made; a node that leaves by a call on itself is its own observer, a
-    refused or kept node has none. ``detail`` explains ``reason`` to people. ``refused`` is the kind of
-    action that a REFUSE stands for. ``rejoin``: the node first leaves all that it is linked to. ``operation``:
-    what it does, or would do, to a member table; None for links.
+    ``observer``: the member on which the call is made, which may be the node itself. None for KEEP and REFUSE.
+    ``refused``: the kind of action that a REFUSE replaces.
+    ``detail``: the explanation of ``reason`` for users.
+    ``rejoin``: the node must drop all its links before it is connected.
+    ``operation``: the operation on the member table, or None for links.
     """
 
     kind: str
@@ -42,27 +43,32 @@ class Action(NamedTuple):
 
 
 Stage = Tuple[Action, ...]
-"""The actions that may run side by side. The next stage starts once they are done and verified."""
+"""Actions that may run concurrently. The next stage starts after they are done and verified."""
 
 
-def _in_no_order(_actions: Sequence[Action]) -> tuple[Stage, ...]:
+def _no_stages(_actions: Sequence[Action]) -> tuple[Stage, ...]:
     return ()
 
 
 @dataclass(frozen=True)
 class Plan:
-    """``doubts``: why the cluster is not whole even if no action is outstanding, in words. ``order`` makes stages of
-    the actions."""
+    """The planner's decisions for one topology.
+
+    ``doubts``: messages that explain why the cluster is not whole even if no action is outstanding.
+    ``order``: the function that groups the actions into stages.
+    """
 
     actions: tuple[Action, ...] = ()
     islands: tuple[tuple[str, ...], ...] = ()
     doubts: tuple[str, ...] = ()
-    order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(default=_in_no_order, repr=False, compare=False)
+    order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(default=_no_stages, repr=False, compare=False)
 
     @cached_property
     def stages(self) -> tuple[Stage, ...]:
-        """The connects and prunes, in the order in which they are carried out. Most plans are only looked at, and some
-        have half a million actions, so it is made when it is asked for."""
+        """The connects and prunes in execution order.
+
+        This is computed lazily, because most plans are never applied and some have half a million actions.
+        """
         return self.order(self.actions)
 
     def of(self, kind: str) -> tuple[Action, ...]:
@@ -82,5 +88,5 @@ class Plan:
 
     @property
     def converged(self) -> bool:
-        """Whether no action is outstanding, refused ones included, and there is no doubt."""
+        """Whether the plan only keeps nodes: it has no connect, prune, refusal or doubt."""
         return not self.doubts and all(action.kind == KEEP for action in self.actions)

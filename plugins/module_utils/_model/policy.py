@@ -14,25 +14,29 @@ from .nodes import Discovery
 PRUNED_LATELY = 5 * 60
 """Seconds for which a prune counts towards ``max_prune``."""
 REJOINED_LATELY = 10 * 60
-"""Seconds in which no node is made to leave and rejoin again, and a connect that did not last counts. Without that,
-members that permanently refuse each other would rejoin in every run, and each time cost the others their links."""
+"""Seconds during which a node is not made to rejoin a second time, and a connect that did not last is counted.
+
+Without this limit, members that permanently reject each other would rejoin in every run, breaking other links each
+time.
+"""
 
 
 def minutes(seconds: int) -> str:
-    """The same time in words, for messages."""
+    """Format seconds as whole minutes for a message."""
     return f"{seconds // 60} minutes"
 
 
 @dataclass(frozen=True)
 class Absence:
-    """What the looks at the source so far prove about missing nodes.
+    """The evidence about unlisted members that the planner receives from earlier polls and other topologies.
 
-    ``missing``: the members that the last look lacked -> seconds that count of those for which each has been missing.
-    ``samples``: why the source proves no absence, empty if it does. ``off``: the same members -> seconds since the
-    first look that lacked each. ``claimed``: the nodes that another topology of the same cluster lists -> its name,
-    empty where any may. ``known``: the ids of members of a table -> the names by which the source listed them.
-    ``clock``: makes a time in words of the seconds since then; None if later runs will know nothing of these looks.
-    ``state_problem``: why they will not, if the state directory cannot be used.
+    ``missing``: for each member that the last poll omitted, the seconds that count towards ``absent_for``.
+    ``samples``: why the source cannot prove an absence, or empty if it can.
+    ``off``: for the same members, the elapsed seconds since the first poll that omitted them.
+    ``claimed``: maps a node to another topology of the same cluster that lists it, or to "" if that is unknown.
+    ``known``: maps member IDs to the names under which the source listed them.
+    ``clock``: formats "this many seconds ago" as a time. None if the polls are not stored for later runs.
+    ``state_problem``: why the polls are not stored, if the state directory is unusable.
     """
 
     missing: Mapping[str, float] = field(default_factory=dict)
@@ -44,19 +48,20 @@ class Absence:
     state_problem: str = ""
 
     def seconds(self, name: str) -> float:
-        """For how long the node has been missing; 0 if it is not."""
+        """Return the seconds for which the node counts as absent, or 0 if it is listed."""
         return self.missing.get(name, 0.0)
 
 
 @dataclass(frozen=True)
 class Policy:
-    """What a plan may do: the options of the same names. ``prune_live`` of None means what the rules allow.
+    """The parsed option ``policy``. Most fields are the keys of the same name.
 
-    ``absent_for`` counts for members that are dead, ``absent_for_live`` for those that run: the option gives both, and
-    without it they differ for sources that may answer with samples. ``include_not_ready`` comes from the strategy's
-    config: not-ready nodes are newly connected too. ``scope_of_nodes``: the basenames of the nodes are known once they
-    are discovered, and so is the scope, see :meth:`over`. ``written_scope``: the scope before its entries were split
-    and stripped, which is part of the name of the topology's state directory.
+    ``prune_live``: None lets the rules decide.
+    ``absent_for``, ``absent_for_live``: the required absence of dead and of running members. The option sets both.
+    Their defaults differ for sources that may return samples.
+    ``include_not_ready``: whether nodes that are not ready are connected. It comes from the strategy's config.
+    ``scope_of_nodes``: the scope is derived from the basenames of the discovered nodes; see :meth:`over`.
+    ``written_scope``: the scope before splitting and stripping. It is part of the state directory's name.
     """
 
     prune: bool = True
@@ -82,21 +87,22 @@ class Policy:
     written_scope: tuple[str, ...] = field(default=(), compare=False)
 
     def over(self, discovery: Discovery) -> Policy:
-        """The policy for these nodes. If the scope follows them, it has all basenames before their ``@``; a member
-        whose basename no node has any more is out of scope and stays."""
+        """Return the policy with its scope resolved for a discovery.
+
+        With ``scope_of_nodes``, the scope covers every discovered basename. A member whose basename is no longer
+        discovered is therefore out of scope and stays.
+        """
         if not self.scope_of_nodes:
             return self
         basenames = {name.partition("@")[0] for name in discovery.names if "@" in name}
         return replace(self, scope=tuple(f"{basename}@*" for basename in sorted(basenames)))
 
     def in_scope(self, *names: str) -> bool:
-        """
-        :param names: all that one member has.
-        """
+        """Return True if any of a member's names matches the scope."""
         return any(fnmatchcase(name, pattern) for name in names for pattern in self.scope)
 
     def prune_limit(self, members: int) -> int:
-        """How many of ``members`` may go: a count as it is, a percentage rounded down but at least 1 unless it is 0."""
+        """Return how many members ``max_prune`` allows to prune. A non-zero percentage rounds down, to at least 1."""
         if not self.max_prune.endswith("%"):
             return int(self.max_prune)
         percentage = int(self.max_prune[:-1])

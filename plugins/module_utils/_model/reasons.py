@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reasons, operations, roles and verdicts. The values are public; the page "Messages" and the modules explain each.
+"""Reasons, operations, roles and verdicts. The values are public; the manual and the module docs explain each.
 
 Results, events, state files and filters hold ``member.value``: ansible-core accepts only plain strings there.
 """
@@ -75,7 +75,7 @@ class Reason(_Code):
 
 
 class Operation(_Code):
-    """What a connect or a prune does to a member table, in the word that the system's own manual uses."""
+    """The operation that a connect or prune performs on a member table, named as in the system's own manual."""
 
     ADD_LEARNER = "add_learner"
     PROMOTE = "promote"

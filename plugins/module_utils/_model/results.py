@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the modules return, as types. Nothing in here does I/O."""
+"""The types of the modules' results."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Typ
 
 
 class Returned(NamedTuple):
-    """``values`` are the keys of a module's result, ``warnings`` what users are warned of beside it."""
+    """A module's result: its keys in ``values``, and the warnings to print with it."""
 
     values: Mapping[str, Any]
     warnings: Sequence[str] = ()
 
 
 class Link(TypedDict):
-    """Of ``connected`` and ``pruned``."""
+    """An entry of the result keys ``connected`` and ``pruned``."""
 
     observer: Optional[str]
     node: str
@@ -47,9 +47,13 @@ class PlannedAction(TypedDict):
 
 
 class Step(TypedDict):
-    """One call of a run. ``stage``: counted from 1, over all rounds. ``state``: done, failed, pending or unknown, and
-    planned in check mode. ``progress``: how far a pending one is. ``operation``: here and elsewhere the value of an
-    ``Operation``, None for links."""
+    """One call that a run made or planned.
+
+    ``stage``: counted from 1 across all rounds.
+    ``operation``: the value of an ``Operation``, or None for links. The other result types use it in the same way.
+    ``state``: done, failed, pending or unknown, or planned in check mode.
+    ``progress``: the progress of a pending step.
+    """
 
     stage: int
     verb: str
@@ -70,28 +74,30 @@ class RunEvent(TypedDict):
 
 
 class VerdictEvent(RunEvent):
-    """``verdict_changed``, from one verdict to another."""
+    """The event ``verdict_changed``, with the old and the new verdict."""
 
     before: str
     after: str
 
 
 class TimedEvent(RunEvent):
-    """An event of a loop. Without a node it is about the topology, or the loop itself."""
+    """An event with a timestamp. An event without a node concerns the topology or the loop."""
 
     time: str
 
 
 class Change(RunEvent):
-    """A change of an earlier run. ``run``: its process and host."""
+    """A change made by an earlier run. ``run`` identifies that run's process and host."""
 
     time: str
     run: str
 
 
 class MemorySeen(TypedDict):
-    """What is remembered of a topology. ``missing``: members that the source does not list -> since when. ``changed``:
-    when a run last changed something."""
+    """The result key ``memory``: a summary of the topology's stored state.
+
+    ``missing``: when each unlisted member went missing. ``changed``: when a run last changed the cluster.
+    """
 
     folder: Optional[str]
     missing: Dict[str, str]
@@ -100,9 +106,14 @@ class MemorySeen(TypedDict):
 
 
 class MemberSeen(TypedDict):
-    """One member of a table. ``state``: runs, silent, dead or unstarted. ``voter``: whether its vote counts yet.
-    ``start``: what the environment of one that never ran has to have, so that it joins. ``role``: the value of a
-    ``Role``. ``name`` is the name in steps and events; for the other keys see ``Details``."""
+    """One member in the result key ``table``. See ``Details`` for the keys that are not described here.
+
+    ``name``: the name used in steps and events.
+    ``state``: runs, silent, dead or unstarted.
+    ``voter``: whether the member has a vote yet.
+    ``start``: the environment variables that an unstarted member needs in order to join.
+    ``role``: the value of a ``Role``.
+    """
 
     name: str
     id: str
@@ -121,7 +132,7 @@ class MemberSeen(TypedDict):
 
 
 class TableSeen(TypedDict):
-    """The member table that a cluster itself keeps. ``tolerance``: how many voters may still fail."""
+    """The result key ``table``. ``tolerance`` is the number of further voter failures that the cluster tolerates."""
 
     system: str
     leader: Optional[str]
@@ -138,7 +149,7 @@ class Diff(TypedDict):
 
 
 class Seen(TypedDict):
-    """What ``membership`` and ``membership_info`` have in common."""
+    """The result keys that ``membership`` and ``membership_info`` have in common."""
 
     time: str
     verdict: Optional[str]
@@ -161,7 +172,7 @@ class Seen(TypedDict):
 
 
 class StoryLine(TypedDict):
-    """``part`` says what it is about. ``good`` is None where it is neither good nor bad."""
+    """One line of a node explanation. ``part`` is its label, and ``good`` is None for a neutral line."""
 
     part: str
     text: str
@@ -169,7 +180,10 @@ class StoryLine(TypedDict):
 
 
 class Story(TypedDict):
-    """Of one node. ``nodes`` are the names that may be meant; more than one, or none, have no story."""
+    """The result key ``story``, which explains one node.
+
+    ``nodes``: the names that match the request. The node is explained only if there is exactly one.
+    """
 
     nodes: List[str]
     lines: List[StoryLine]

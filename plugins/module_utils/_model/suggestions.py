@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the known name that a misspelt one was probably meant to be (pure)."""
+"""Suggests the intended name for a misspelt one (pure)."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from itertools import zip_longest
 from typing import Any, Iterable, Iterator, Mapping, Optional
 
 SLIP = 2
-"""The most edits for which a name counts as another one that was mistyped."""
-_SHORT = 4
-"""Up to this length only one edit counts: two leave too little of the name, and wrong advice can do harm."""
+"""The maximum number of edits at which a name counts as a typo of another."""
+_SHORT_NAME_LENGTH = 4
+"""Names up to this length may differ by only one edit. Two edits would give wrong, possibly harmful, suggestions."""
 
 
 def edits(one: str, other: str) -> int:
@@ -26,26 +26,26 @@ def edits(one: str, other: str) -> int:
 
 
 def nearest(name: str, known: Iterable[str], most: Optional[int] = None) -> Optional[str]:
-    """Return the known name that takes the fewest edits, ignoring case. Of several, the first by alphabet wins.
+    """Return the known name with the smallest edit distance, ignoring case. Ties are broken alphabetically.
 
-    :param most: edits; left out, a third of the name's letters and at least two, beyond which it is a guess. A name
-        that takes more than one may also be a word of a known one, such as ``port`` of ``client_port``.
+    :param most: the maximum number of edits. The default is a third of the name's length, and at least two. By default
+    a name also matches one word of a known name, such as ``port`` in ``client_port``.
     """
     known = list(known)
     if most is None:
-        slip = nearest(name, known, 1)
+        typo = nearest(name, known, 1)
         longer = (one for one in sorted(known) if name.lower() in one.lower().split("_"))
-        most = max(SLIP, len(name) // 3) if len(name) > _SHORT else 1
-        return slip or next(longer, None) or nearest(name, known, most)
+        most = max(SLIP, len(name) // 3) if len(name) > _SHORT_NAME_LENGTH else 1
+        return typo or next(longer, None) or nearest(name, known, most)
     candidates = (one for one in known if abs(len(one) - len(name)) <= most)
     distance, best = min(((edits(name.lower(), one.lower()), one) for one in candidates), default=(0, None))
     return best if distance <= most else None
 
 
 def did_you_mean(name: str, known: Iterable[str], prefix: str = "") -> str:
-    """The end of a message about an unknown name; empty where no known one is near.
+    """Return a "did you mean" suffix for a message about an unknown name, or "" if no known name is close.
 
-    :param prefix: what stands in front of the known names in the message.
+    :param prefix: the text to put before the suggested name.
     """
     meant = nearest(name, known)
     return f"; did you mean {prefix}{meant}?" if meant else ""
@@ -54,7 +54,7 @@ def did_you_mean(name: str, known: Iterable[str], prefix: str = "") -> str:
 def unknown_options(
     spec: Mapping[str, Mapping[str, Any]], given: Mapping[str, Any], prefix: str = ""
 ) -> Iterator[tuple[str, str]]:
-    """Each option that an argument spec does not have, with the hint of :func:`did_you_mean`."""
+    """Yield each given option that the argument spec lacks, with its :func:`did_you_mean` hint."""
     for key, value in given.items():
         if key not in spec:
             yield f"{prefix}{key}", did_you_mean(str(key), spec, prefix)

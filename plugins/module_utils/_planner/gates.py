@@ -11,16 +11,20 @@ from typing import Mapping, Optional
 from .._model.plan import CONNECT, PRUNE, REFUSE, Action
 from .._model.reasons import Reason
 
-_CONNECTED_IN_VAIN = (
-    "it was connected and lacks links again: some members refuse each other, for example because of different cookies "
-    "or keys"
+_LINKS_LOST_AGAIN = (
+    "the node was connected recently and has lost links again, so some members probably reject it. Check that "
+    "cookies or keys match on all members. A later run will retry"
 )
 
 
 @dataclass(frozen=True)
 class Gates:
-    """``paused``: why the topology is paused. ``pending_change``: an earlier change that may still happen.
-    ``recent_connects``: how often each node was connected within REJOINED_LATELY."""
+    """The conditions that block an otherwise valid change.
+
+    ``paused``: why the topology is paused.
+    ``pending_change``: the description of an earlier change that may still take effect.
+    ``recent_connects``: how often each node was connected within REJOINED_LATELY.
+    """
 
     paused: Optional[str] = None
     pending_change: Optional[str] = None
@@ -34,8 +38,8 @@ class Gates:
             return Action(REFUSE, action.node, Reason.PAUSED, refused=action.kind, detail=self.paused)
         if self.pending_change:
             return Action(REFUSE, action.node, Reason.UNKNOWN, refused=action.kind, detail=self.pending_change)
-        # A node that is out again may have been restarted, so it gets a second try, unless it had to leave first.
-        # After that some peer is refusing it, and each try would cost the other members their links to it.
+        # A disconnected node may just have restarted, so it gets a second attempt, unless that requires a rejoin. After
+        # that, some peer is rejecting the node, and each attempt would break the other members' links to it.
         if action.kind == CONNECT and self.recent_connects.get(action.node, 0) >= (1 if action.rejoin else 2):
-            return Action(REFUSE, action.node, Reason.UNSTEADY, refused=CONNECT, detail=_CONNECTED_IN_VAIN)
+            return Action(REFUSE, action.node, Reason.UNSTEADY, refused=CONNECT, detail=_LINKS_LOST_AGAIN)
         return action

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The refusals for a link driver whose members keep their own member table, so that links do not decide membership.
+"""Refusals for a link driver whose nodes run a system with its own member table, where links are not membership.
 
-One member with a table is enough for the whole mesh. The driver supplies the system's name and the advice.
+One member with such a table affects the whole mesh. The driver supplies the system's name and the advice.
 """
 
 from __future__ import annotations
@@ -16,24 +16,26 @@ from .._model.plan import CONNECT, REFUSE, Action
 from .._model.reasons import Reason
 from .._rules.base import Rules
 
-_MOST_NAMES = 3
+_MAX_NAMES = 3
 
 
 def may_not_leave(observation: Observation, rules: Rules) -> Optional[str]:
-    """Why no member may be made to leave by link, or None if that is allowed."""
+    """Return why no member may be disconnected, or None if disconnecting is allowed."""
     if not observation.tables or "disconnect" not in rules.by_link:
         return None
-    return f"{_keepers(observation)}: {_strictest(observation).to_leave}"
+    return f"{_describe_table_owners(observation)}: {_strictest_system(observation).to_leave}"
 
 
 def without_links(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
-    """The same actions, with a refusal for each node that must not be connected by link: all nodes if the system
-    allows no connects, and otherwise those that would have to leave first."""
+    """Yield the actions, replacing each connect that would harm the member table with a refusal.
+
+    If the system allows connects, only rejoins are refused.
+    """
     if not observation.tables or "connect" not in rules.by_link:
         yield from actions
         return
-    system = _strictest(observation)
-    detail = f"{_keepers(observation)}: {system.to_connect}"
+    system = _strictest_system(observation)
+    detail = f"{_describe_table_owners(observation)}: {system.to_connect}"
     refused = set()
     for action in actions:
         if action.kind != CONNECT or (system.allows_connects and not action.rejoin):
@@ -46,28 +48,31 @@ def without_links(actions: Iterable[Action], observation: Observation, rules: Ru
 
 
 def not_whole(observation: Observation, rules: Rules) -> Iterator[str]:
-    """Why links don't prove that this cluster is whole, and the partitions that its members report."""
+    """Yield the reasons why a fully linked cluster with its own member table is not whole, such as partitions."""
     if observation.tables and "list_nodes" in rules.by_link:
-        yield f"links alone make no whole cluster: {_keepers(observation)}; {_strictest(observation).to_configure}"
+        yield (
+            f"links do not show whether this cluster is whole: {_describe_table_owners(observation)}; "
+            f"{_strictest_system(observation).to_configure}"
+        )
     for name, table in observation.tables.items():
         if table.partitions is None:
             yield f"{table.system.name} on {name} did not report in time whether it is partitioned"
         elif table.partitions:
-            parted = _few(sorted(table.partitions))
-            yield f"{table.system.name} on {name} reports that it is partitioned from {parted}: {table.system.to_heal}"
+            peers = _abbreviate(sorted(table.partitions))
+            yield f"{table.system.name} on {name} reports that it is partitioned from {peers}: {table.system.to_heal}"
 
 
-def _strictest(observation: Observation) -> TableSystem:
+def _strictest_system(observation: Observation) -> TableSystem:
     return min((table.system for table in observation.tables.values()), key=lambda system: system.allows_connects)
 
 
-def _keepers(observation: Observation) -> str:
-    """Name the strictest system, and the members that keep its table."""
-    system = _strictest(observation)
+def _describe_table_owners(observation: Observation) -> str:
+    """Return a clause that names the strictest system and the members that hold its table."""
+    system = _strictest_system(observation)
     names = [name for name, table in observation.tables.items() if table.system == system]
-    return f"{system.name} keeps a member table of its own on {_few(names)}"
+    return f"{system.name} keeps its own member table on {_abbreviate(names)}"
 
 
-def _few(names: Sequence[str]) -> str:
-    shown = ", ".join(names[:_MOST_NAMES])
-    return shown if len(names) <= _MOST_NAMES else f"{shown} and {len(names) - _MOST_NAMES} more"
+def _abbreviate(names: Sequence[str]) -> str:
+    shown = ", ".join(names[:_MAX_NAMES])
+    return shown if len(names) <= _MAX_NAMES else f"{shown} and {len(names) - _MAX_NAMES} more"

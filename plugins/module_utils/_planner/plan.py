@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The planner: one pure function from what should be and what is to what to do. It does no I/O and reads no clock."""
+"""The planner: a pure function from the desired and the observed membership to a plan. It uses no I/O and no clock."""
 
 from __future__ import annotations
 
@@ -38,14 +38,14 @@ def plan(
     :raises ValueError: the discovery failed. Nothing is ever planned from a failed discovery.
     """
     if discovery.status == FAILED:
-        raise ValueError("no plan is made from a failed discovery")
+        raise ValueError("cannot plan from a failed discovery")
     policy = policy.over(discovery)
-    members = _relevant(discovery, observation, policy)
+    members = _relevant_nodes(discovery, observation, policy)
     prunes = tuple(prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence))
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     connects = _connect_actions(discovery, observation, policy, rules, members - leaving)
     linked = without_links(connects, observation, rules)
-    doubts = (*_doubts(discovery, observation, policy), *not_whole(observation, rules))
+    doubts = (*_blockers(discovery, observation, policy), *not_whole(observation, rules))
     actions = tuple(rules.with_operations(map(gates.check, (*prunes, *linked)), observation))
     return Plan(actions, islands(observation.views, members), doubts, rules.stages)
 
@@ -53,7 +53,7 @@ def plan(
 def _connect_actions(
     discovery: Discovery, observation: Observation, policy: Policy, rules: Rules, staying: frozenset[str]
 ) -> Iterator[Action]:
-    """Decide which nodes belong in the cluster now. The rules decide by which calls they are connected.
+    """Decide which nodes belong in the cluster now, and let the rules choose the calls that connect them.
 
     :param staying: the relevant nodes that this plan does not prune. They can link two nodes into one island.
     """
@@ -61,31 +61,43 @@ def _connect_actions(
     for node in sorted(discovery.nodes, key=lambda node: node.name):
         view = observation.views.get(node.name)
         if node.state == TERMINATING or (view and view.stopping):
-            yield Action(KEEP, node.name, Reason.TERMINATING, detail="neither connected nor pruned until it is gone")
+            yield Action(
+                KEEP,
+                node.name,
+                Reason.TERMINATING,
+                detail="the node is shutting down, so it is neither connected nor pruned",
+            )
         elif node.state == NOT_READY and not policy.include_not_ready:
             yield Action(
-                KEEP, node.name, Reason.NOT_READY, detail="never pruned, and not newly connected (include_not_ready)"
+                KEEP,
+                node.name,
+                Reason.NOT_READY,
+                detail=(
+                    "the node is not ready, so it is neither connected nor pruned. To connect it anyway, set "
+                    "config.include_not_ready: true"
+                ),
             )
         else:
             wanted.add(node.name)
     yield from rules.additions(discovery, observation, frozenset(wanted), staying)
 
 
-def _doubts(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
+def _blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
     if observation.member_table and observation.member_table.doubt:
         yield observation.member_table.doubt
     if not discovery.nodes and (observation.members or not policy.allow_empty):
         yield (
-            "the discovery is complete and empty: the source lists no node at all, so nothing is done, and the cluster "
-            "is not called whole; if it may be empty, set policy.allow_empty: true"
+            "the discovery is empty: the source lists no nodes, so the cluster is not reported as whole. Check the "
+            "source, or set policy.allow_empty: true if an empty list is expected"
         )
 
 
-def _relevant(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:
-    """The names that this topology is about: the desired ones, and the undesired members that it may prune (all of them
-    if there is no scope). Other nodes that are linked to the cluster are ignored.
+def _relevant_nodes(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:
+    """Return the desired nodes and the undesired members in scope, or all undesired members if there is no scope.
 
-    :param policy: that over this discovery.
+    The plan ignores any other node that is linked to the cluster.
+
+    :param policy: the policy, with its scope already resolved for this discovery.
     """
     undesired = undesired_members(discovery, observation)
     if not policy.scope:

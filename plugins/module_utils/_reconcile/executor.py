@@ -35,7 +35,7 @@ class Executor:
         return Counter(node for _at, node in self._connects)
 
     def keep_connects_of(self, nodes: AbstractSet[str]) -> None:
-        """Forget the connects of all other nodes: they have lasted."""
+        """Drop the recorded connects of all other nodes, whose links have held."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
 
     async def apply(
@@ -48,7 +48,7 @@ class Executor:
             if number:
                 paused = self._state.pause.reason(reread=True)
                 if paused:
-                    record.warn(f"paused in the middle of a round: {paused}")
+                    record.warn(f"the topology was paused during this round: {paused}")
                     break
                 if self._driver.rules.guarded:
                     stage = self._guard(planned, await observe(), record)
@@ -65,7 +65,7 @@ class Executor:
         """Return the actions that the rules still allow after the earlier stages."""
         held_back = self._driver.rules.guard(stage, observation)
         for action, obstacle in held_back.items():
-            record.warn(f"{action.kind} of {action.node} was held back ({obstacle.reason}): {obstacle.detail}")
+            record.warn(f"{action.kind} of {action.node} was cancelled ({obstacle.reason}): {obstacle.detail}")
         return tuple(action for action in stage if action not in held_back)
 
     def _store_intent(self, stage: Stage, record: RunRecord) -> bool:
@@ -74,7 +74,7 @@ class Executor:
         leaving = frozenset(action.node for action in stage if action.kind == PRUNE)
         others = state.prune_budget.reserve(leaving) if leaving else ()
         if others:
-            record.warn(f"another run pruned {', '.join(sorted(others))} meanwhile, so this one makes a new plan")
+            record.warn(f"another run has just pruned {', '.join(sorted(others))}, so this run makes a new plan")
             return False
         if not self._driver.rules.keeps_table:
             return True
@@ -109,7 +109,10 @@ class Executor:
         return outcomes
 
     def _record_outcomes(self, outcomes: Outcomes, now: float) -> None:
-        """A prune that may still happen stays in the budget, and a rejoin counts as a connect even if it failed."""
+        """Update the prune budget, the recent connects and the stored intent from the outcomes of a stage.
+
+        A prune that may still happen stays in the budget. A rejoin counts as a connect even if it failed.
+        """
         prunes = {action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE}
         removed = {action.node for action, outcome in prunes.items() if not isinstance(outcome, Failed)}
         self._state.prune_budget.release({action.node for action in prunes} - removed)
@@ -124,9 +127,9 @@ class Executor:
 
 
 def failed(outcomes: Outcomes) -> frozenset[str]:
-    """Return the nodes that this run does not try again.
+    """Return the nodes whose action failed and is not retried in this run.
 
-    A node that was made to leave must get back in, if necessary through another member, so its failure is not final.
+    A failed rejoin is retried: the node was made to leave and must get back in, through another member if necessary.
     """
     return frozenset(
         action.node for action, outcome in outcomes.items() if isinstance(outcome, Failed) and not action.rejoin

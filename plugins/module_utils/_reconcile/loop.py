@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The loop: repeated runs over open connections, at an interval and, where the source is watched, at each change."""
+"""The loop: repeated runs over open connections, at an interval and whenever a watched source changes."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .pace import Pace, Retries, wait_until_due
 from .reconciler import Reconciler
 from .runs import check_rounds, run
 
-_OVERTIME = 120.0
+_GRACE_PERIOD = 120.0
 """Seconds for the last run to finish after the duration is over."""
 HEARTBEAT = 300.0
 """Seconds between two ``alive`` events."""
@@ -31,7 +31,7 @@ def keep_whole(
 ) -> Returned:
     """Converge repeatedly for ``pace.duration`` seconds.
 
-    :param emit: see :class:`History`.
+    :param emit: receives each event as it happens.
     :returns: the result of ``membership``: the state after the last run, and the events of all runs.
     :raises OptionError: ``max_rounds`` is less than 1.
     :raises RoundError: the last run was aborted, or the loop was interrupted.
@@ -54,7 +54,7 @@ class Loop:
         self._pace = pace
         self._changed = asyncio.Event()
         self._retries = Retries()
-        self._has_worked = False
+        self._has_succeeded = False
 
     async def run(self) -> None:
         """Converge repeatedly until the duration is over.
@@ -66,9 +66,9 @@ class Loop:
         why = "interrupted"
         try:
             await self._run_with_deadline()
-            why = "its time is over"
+            why = "the duration is over"
         except RoundAborted:
-            why = "it failed"
+            why = "failed"
             raise
         finally:
             heartbeat.cancel()
@@ -81,10 +81,11 @@ class Loop:
 
     async def _run_with_deadline(self) -> None:
         try:
-            await asyncio.wait_for(self._run_with_watch(), self._pace.duration + _OVERTIME)
+            await asyncio.wait_for(self._run_with_watch(), self._pace.duration + _GRACE_PERIOD)
         except asyncio.TimeoutError:
             raise RoundAborted(
-                f"the last round was not over {_OVERTIME:g} s after the duration of {self._pace.duration:g} s"
+                f"the last round had not finished {_GRACE_PERIOD:g} s after the duration of {self._pace.duration:g} s "
+                "ended"
             ) from None
         except OptionError as error:
             raise RoundAborted(str(error)) from error
@@ -113,7 +114,7 @@ class Loop:
             began = now()
             self._changed.clear()
             await self._run_once()
-            due = min(began + self._pause(), end)
+            due = min(began + self._delay(), end)
             if await wait_until_due(self._changed, began, due) >= end:
                 return
 
@@ -123,19 +124,19 @@ class Loop:
         try:
             await self._reconciler.converge(False, self._max_rounds)
             problem = None
-            self._has_worked = True
+            self._has_succeeded = True
         except RoundAborted as error:
             problem = str(error)
         except OptionError as error:
-            # After a first success an option can only be wrong for a while: a kubeconfig or a certificate is renewed.
-            if not self._has_worked:
+            # After one success, an option error is probably temporary, such as a kubeconfig or certificate being
+            # renewed.
+            if not self._has_succeeded:
                 raise
             problem = str(error)
         finally:
             self._history.run_ended(problem, self._reconciler.state_problems)
 
-    def _pause(self) -> float:
-        """Seconds until the next run. A failure is retried before the interval is over, soon at first: a node may just
-        be starting."""
-        worked = not self._history.problem and not self._history.record.could_connect
-        return self._retries.pause(worked, self._pace.pause(self._reconciler.ttl))
+    def _delay(self) -> float:
+        """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""
+        succeeded = not self._history.problem and not self._history.record.could_connect
+        return self._retries.pause(succeeded, self._pace.pause(self._reconciler.ttl))

@@ -19,18 +19,21 @@ from .._strategies.registry import options_of
 
 TTL = "ttl"
 INTERVAL = 30.0
-"""Seconds between two full rounds by default, and with ``ttl`` where the source gave no time to live."""
+"""The default seconds between two rounds. Also used with ``interval: ttl`` if the source gives no TTL."""
 SPACING = 1.0
-"""The least seconds from the beginning of one round to that of the next, however often the source changes."""
-_SHORTEST_TTL, _LONGEST_TTL = 1.0, 300.0
-_LEAST_INTERVAL, _A_DAY, _A_YEAR = 0.1, 86400.0, 366 * 86400.0
-_MOST_TRIES = 18  # 2 ** 17 s are more than a day
+"""The minimum seconds between the starts of two rounds, however often the source changes."""
+_MIN_TTL, _MAX_TTL = 1.0, 300.0
+_MIN_INTERVAL, _DAY, _YEAR = 0.1, 86400.0, 366 * 86400.0
+_MAX_ATTEMPTS = 18  # 2 ** 17 s are more than a day
 
 
 @dataclass(frozen=True)
 class Pace:
-    """``duration`` and ``interval`` in seconds; an ``interval`` of None follows the time to live of what was found.
-    ``warnings`` name the options that have no effect."""
+    """The timing settings of a loop.
+
+    ``duration`` and ``interval`` are seconds. An ``interval`` of None follows the TTL of the last discovery.
+    ``warnings`` are messages about options that have no effect.
+    """
 
     duration: float = 0.0
     interval: Optional[float] = INTERVAL
@@ -38,46 +41,46 @@ class Pace:
     warnings: tuple[str, ...] = ()
 
     def pause(self, ttl: Optional[float]) -> float:
-        """Seconds from the beginning of one full round to that of the next.
+        """Return the seconds between the starts of two rounds.
 
         :param ttl: the time to live of the last discovery in seconds, None if the source gave none.
         """
         if self.interval is not None:
             return self.interval
-        return INTERVAL if ttl is None else min(max(ttl, _SHORTEST_TTL), _LONGEST_TTL)
+        return INTERVAL if ttl is None else min(max(ttl, _MIN_TTL), _MAX_TTL)
 
     @property
     def text(self) -> str:
-        """Until when it goes on, and how often it looks."""
+        """A description of when the loop ends and how often it polls."""
         end = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time.time() + self.duration))
-        often = "as often as the records expire" if self.interval is None else f"every {self.interval:g} s"
-        return f"until {end} UTC, a look {often}{' and at each change of the source' if self.watch else ''}"
+        frequency = "whenever the DNS records expire" if self.interval is None else f"every {self.interval:g} s"
+        return f"until {end} UTC, polling {frequency}{' and whenever the source changes' if self.watch else ''}"
 
 
 class Retries:
-    """The delays of retries: 1, 2, 4 seconds and so on. A success starts them over."""
+    """Exponential backoff: 1, 2, 4 seconds and so on. A success resets the delay."""
 
     def __init__(self) -> None:
-        self._tries = 0
+        self._attempts = 0
 
     def pause(self, worked: bool, longest: float) -> float:
-        """Seconds from the beginning of one try to that of the next.
+        """Return the seconds between the starts of the last attempt and the next.
 
-        :param worked: whether the last try succeeded, so that the next one is due after ``longest`` seconds.
-        :param longest: the most seconds.
+        :param worked: whether the last attempt succeeded. If so, the delay is ``longest``.
+        :param longest: the maximum delay.
         """
         if worked:
-            self._tries = 0
+            self._attempts = 0
             return longest
-        self._tries = min(self._tries + 1, _MOST_TRIES)
-        return min(longest, SPACING * 2.0 ** (self._tries - 1))
+        self._attempts = min(self._attempts + 1, _MAX_ATTEMPTS)
+        return min(longest, SPACING * 2.0 ** (self._attempts - 1))
 
 
 async def wait_until_due(changed: asyncio.Event, began: float, due: float) -> float:
-    """Wait until the next round is due, or until SPACING after the last one began if the source changes.
+    """Wait until the next round is due. If the source changes, that is SPACING seconds after the last round began.
 
-    :param began: when the last round began. This and ``due`` are times of the running loop.
-    :returns: when the next round was due in the end.
+    :param began: when the last round began. Like ``due``, it is on the event loop's clock.
+    :returns: the time at which the round actually became due.
     """
     now = asyncio.get_running_loop().time
     with contextlib.suppress(asyncio.TimeoutError):
@@ -89,17 +92,17 @@ async def wait_until_due(changed: asyncio.Event, began: float, due: float) -> fl
 
 
 def pace_of(source: Source, params: Mapping[str, Any]) -> Pace:
+    """Parse the options ``duration``, ``interval`` and ``watch`` from a module's parameters.
+
+    :raises OptionError: a value is out of range, or the strategy does not support it.
     """
-    :param params: ``duration``, ``interval`` and ``watch``, as the argument spec returns them.
-    :raises OptionError: a value is out of its range, or the strategy does not support it.
-    """
-    duration = duration_of("duration", params["duration"], most=_A_YEAR)
+    duration = duration_of("duration", params["duration"], most=_YEAR)
     interval = _interval(source, params["interval"])
-    wanted, can = watch_of(params["watch"]), options_of(source.strategy).watchable
-    if wanted and not can:
-        polled = f"watch: strategy {source.strategy!r} cannot be watched, so it is polled: set watch to auto"
-        return Pace(duration, interval, warnings=(polled,))
-    return Pace(duration, interval, can and wanted is not False)
+    wanted, is_watchable = watch_of(params["watch"]), options_of(source.strategy).watchable
+    if wanted and not is_watchable:
+        warning = f"watch: strategy {source.strategy!r} cannot be watched and is polled instead. Set watch: auto"
+        return Pace(duration, interval, warnings=(warning,))
+    return Pace(duration, interval, is_watchable and wanted is not False)
 
 
 def _interval(source: Source, given: str) -> Optional[float]:
@@ -107,7 +110,8 @@ def _interval(source: Source, given: str) -> Optional[float]:
         if not options_of(source.strategy).has_ttl:
             raise OptionError(
                 "interval",
-                f"'{TTL}' is for records of DNS, and strategy {source.strategy!r} has none: give seconds",
+                f"'{TTL}' needs DNS records, which strategy {source.strategy!r} does not use. Set a duration such as "
+                "30s",
             )
         return None
-    return duration_of("interval", given, _LEAST_INTERVAL, _A_DAY)
+    return duration_of("interval", given, _MIN_INTERVAL, _DAY)

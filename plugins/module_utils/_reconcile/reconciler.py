@@ -40,7 +40,7 @@ class Mode(Enum):
 
 
 class Snapshot(NamedTuple):
-    """A plan and what it was made from. ``earlier``: the discoveries that confirm ``discovery``."""
+    """A plan and its inputs. ``earlier`` holds the discoveries that confirm ``discovery``."""
 
     discovery: Discovery
     earlier: Sequence[Discovery]
@@ -114,9 +114,9 @@ class Reconciler:
     async def _reconcile(self, mode: Mode) -> bool:
         """Run one round: discover, observe, plan, confirm, lock, apply, verify.
 
-        Return True if another round may get further. The caller releases the lock.
+        Return True if another round may make progress. The caller releases the lock.
 
-        :raises RoundAborted: the discovery failed, or no desired node answered.
+        :raises RoundAborted: the discovery failed, or no desired node responded.
         """
         while True:
             discovery = await self._discover()
@@ -155,7 +155,7 @@ class Reconciler:
             final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
         )
         remaining = await self._verify(final, outcomes)
-        return _may_get_further(remaining, outcomes)
+        return _may_make_progress(remaining, outcomes)
 
     async def _discover(self) -> Discovery:
         self._state.store.retry_file()
@@ -247,7 +247,10 @@ class Reconciler:
             while len(counted) < self._policy.confirmations:
                 latest = await self._poll(len(discoveries), delay)
                 if latest.status != COMPLETE:
-                    self.record.warn(f"not confirmed, so nothing is pruned: {'; '.join(latest.reasons)}")
+                    self.record.warn(
+                        "nothing is pruned, because the confirming discovery was not complete: "
+                        f"{'; '.join(latest.reasons)}"
+                    )
                     return first, ()
                 discoveries.append(latest)
                 if caches.confirms(latest.answers, counted[-1].answers):
@@ -260,7 +263,9 @@ class Reconciler:
                 if waited > LONGEST_WAIT:
                     # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
                     self.ttl = max(delay, LONGEST_WAIT) - LONGEST_WAIT / 2
-                    self.record.warn(f"not confirmed, so nothing is pruned: {caches.doubt(latest.answers)}")
+                    self.record.warn(
+                        f"nothing is pruned, because the discovery is not confirmed: {caches.doubt(latest.answers)}"
+                    )
                     return first, ()
         union = samples_among(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
@@ -272,7 +277,7 @@ class Reconciler:
             with self.record.timed("turn"), log_duration("lock"):
                 holder = await self._state.lock.acquire(self._state.lock_timeout)
         except StateError as error:
-            self._state.warn(f"{error}; two runs may change this cluster at the same time")
+            self._state.warn(f"{error}. Without the lock, two runs may change this cluster at the same time")
         if holder:
             log.debug("decision: change nothing, the lock is held by %s", holder)
             self.record.lock_holder = holder
@@ -333,8 +338,11 @@ def _has_unknown(outcomes: Outcomes) -> bool:
     return any(isinstance(outcome, Unknown) for outcome in outcomes.values())
 
 
-def _may_get_further(remaining: Plan, outcomes: Outcomes) -> bool:
-    """A pending action is planned again, a failed one is not, and after an unknown outcome nothing is changed."""
+def _may_make_progress(remaining: Plan, outcomes: Outcomes) -> bool:
+    """Return True if another round is worthwhile.
+
+    A pending action is planned again, a failed action is not, and after an unknown outcome nothing more is changed.
+    """
     if _has_unknown(outcomes):
         return False
     dead_ends = failed(outcomes)

@@ -25,7 +25,7 @@ from .reconciler import Reconciler
 from .signals import interruptible
 
 _RESOLVER_TIMEOUT = 2.0
-"""Seconds. The driver has resolved the same name just before."""
+"""The timeout in seconds. It is short because the driver has just resolved the same name."""
 
 
 def inspect(
@@ -66,7 +66,7 @@ async def _resolve(node: str, sight: Sight) -> Mapping[str, str]:
     try:
         found = await addresses_of(host, asyncio.get_running_loop().time() + _RESOLVER_TIMEOUT, UnreachableError)
     except UnreachableError:
-        return {name: "unknown to the resolver here"}
+        return {name: "not resolvable from the controller"}
     return {name: ", ".join(dict.fromkeys(address.ip for address in found))}
 
 
@@ -98,10 +98,10 @@ def converge(
 
 
 def failing_on(words: Collection[str], run: Callable[[], Returned]) -> Returned:
-    """Run, and apply the option ``fail_on``.
+    """Call ``run`` and raise an error if its result matches the option ``fail_on``.
 
-    :raises OptionError: a word is neither a verdict nor ``busy``. Nothing was run.
-    :raises RoundError: a word applies at the end. The error has the whole result, with these words in ``failed_on``.
+    :raises OptionError: an entry is neither a verdict nor ``busy``. Nothing was run.
+    :raises RoundError: an entry matches. The error carries the full result, with the matches in ``failed_on``.
     """
     words = fail_on_of(words)
     returned = run()
@@ -112,7 +112,7 @@ def failing_on(words: Collection[str], run: Callable[[], Returned]) -> Returned:
     if found:
         problem = f"fail_on: the verdict is {returned.values['verdict']}"
         if returned.values["verdict"] not in found:
-            problem += f", and {' and '.join(found)} holds too"
+            problem += f", and {' and '.join(found)} also applies"
         raise RoundError(problem, {**returned.values, "failed_on": found}, returned.warnings)
     return returned
 
@@ -133,7 +133,7 @@ def run(
     """Run the rounds with the topology's own source and driver, and close the driver's connections at the end.
 
     :param rounds: runs one or many rounds with the reconciler.
-    :param result: makes the result, also of a run that is aborted.
+    :param result: builds the result, even if the run is aborted.
     :raises RoundError: see :func:`run_to_result`; SIGTERM, SIGINT and SIGHUP interrupt the run.
     """
 
@@ -154,7 +154,7 @@ def run(
 
 
 def run_to_result(main: Callable[[], Coroutine[Any, Any, None]], result: Callable[[], Returned]) -> Returned:
-    """Run ``main`` in a loop of its own, and turn its outcome into a result or an error.
+    """Run ``main`` in a new event loop, and turn its outcome into a result or an error.
 
     :raises RoundError: a round was aborted or interrupted. The error has the result up to then.
     """
@@ -162,7 +162,7 @@ def run_to_result(main: Callable[[], Coroutine[Any, Any, None]], result: Callabl
     try:
         asyncio.run(main())
     except asyncio.CancelledError:
-        problem = "interrupted; what was done until then is in the result, and running again is safe"
+        problem = "the run was interrupted. The result shows what was done so far, and it is safe to run again"
     except RoundAborted as error:
         problem = str(error)
     returned = result()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ending runs early: a signal cancels them, and each still gives its result."""
+"""Signal handling: a signal cancels the active runs, and each run still returns its result."""
 
 from __future__ import annotations
 
@@ -16,64 +16,66 @@ SIGNALS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 """The signals that end a run."""
 
 
-_AS_ONE = 2.0
-"""Seconds in which all signals are one: systemd sends it to each process, and some pass theirs on as another one."""
+_DEBOUNCE_SECONDS = 2.0
+"""Signals this close together count as one. systemd signals every process, and some processes forward their signal."""
 
 
-class _Threads:
-    """``runs``: those in other threads than the main one. ``is_over``: they were asked to end."""
+class _ThreadRuns:
+    """The runs outside the main thread, and whether a signal has cancelled them."""
 
     def __init__(self) -> None:
         self.runs: set[tuple[asyncio.AbstractEventLoop, asyncio.Task[Any]]] = set()
-        self.is_over = False
+        self.is_cancelled = False
 
 
-_threads = _Threads()
+_thread_runs = _ThreadRuns()
 
 
 @contextmanager
 def interruptible(task: asyncio.Task[Any]) -> Iterator[None]:
-    """Have a signal cancel the task. In another thread than the main one, where no signal arrives, it takes
-    :func:`ending_threads`."""
+    """Cancel the task when a signal arrives.
+
+    Only the main thread receives signals, so in other threads this works only inside :func:`ending_threads`.
+    """
     loop = asyncio.get_running_loop()
     if threading.current_thread() is threading.main_thread():
         for number in SIGNALS:
             loop.add_signal_handler(number, task.cancel)
         yield
         return
-    _threads.runs.add((loop, task))
-    if _threads.is_over:
+    _thread_runs.runs.add((loop, task))
+    if _thread_runs.is_cancelled:
         task.cancel()
     try:
         yield
     finally:
-        _threads.runs.discard((loop, task))
+        _thread_runs.runs.discard((loop, task))
 
 
 @contextmanager
 def ending_threads() -> Iterator[Callable[[], bool]]:
-    """Have a signal cancel the runs in all threads, those too that are about to begin.
+    """Cancel the runs in all threads when a signal arrives, including runs that are about to start.
 
-    :returns: a function that says whether one has come.
+    :returns: a function that returns True once a signal has arrived.
     """
 
-    came = -_AS_ONE
+    last_signal = -_DEBOUNCE_SECONDS
 
-    def end(_number: int, _frame: Any) -> None:
-        nonlocal came
-        if time.monotonic() - came < _AS_ONE:
+    def cancel_runs(_number: int, _frame: Any) -> None:
+        nonlocal last_signal
+        if time.monotonic() - last_signal < _DEBOUNCE_SECONDS:
             return
-        came = time.monotonic()
-        # It comes in the middle of anything, so it takes no lock.
-        _threads.is_over = True
-        for loop, task in list(_threads.runs):
+        last_signal = time.monotonic()
+        # A signal handler can interrupt any code, so it must not take a lock.
+        _thread_runs.is_cancelled = True
+        for loop, task in list(_thread_runs.runs):
             with suppress(RuntimeError):  # that loop has just ended
                 loop.call_soon_threadsafe(task.cancel)
 
-    _threads.is_over = False
-    before = {number: signal.signal(number, end) for number in SIGNALS}
+    _thread_runs.is_cancelled = False
+    previous_handlers = {number: signal.signal(number, cancel_runs) for number in SIGNALS}
     try:
-        yield lambda: _threads.is_over
+        yield lambda: _thread_runs.is_cancelled
     finally:
-        for number, handler in before.items():
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A mesh or a member table as lines of text, to be grasped at a glance."""
+"""Draws a mesh or a member table as lines of text."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from .causes import natural
 from .operations import verb_of
 
 MATRIX_UP_TO = 40
-"""The most members that the matrix shows; a larger mesh is summarised by island."""
+"""The maximum number of members in a link matrix. A larger mesh is summarised by island."""
 
 _BOTH, _ONE_END, _NONE, _UNKNOWN, _SELF = "●", "◐", "·", "?", " "
 STATE_WORDS = {RUNS: "running", SILENT: "unresponsive", DEAD: "down", UNSTARTED: "not started"}
 
 
 def picture(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
-    """A heading, then for each island one line per node: its links, and remarks about what is wrong with it.
+    """Draw a mesh: a heading, then one line per node with its links and problems, grouped by island.
 
-    :returns: lines without line ends. ``●``: both ends list the link, or the only one that answered does. ``◐``: only
-        one of the two ends lists it. ``·``: neither lists it. ``?``: neither end answered.
+    :returns: lines without newlines. ``●``: every end that responded lists the link. ``◐``: only one of the two ends
+    lists the link. ``·``: neither end lists the link. ``?``: neither end responded.
     """
     names = desired | observation.members
     groups = [list(island) for island in islands(observation.views, names)]
@@ -40,9 +40,11 @@ def picture(topology: str, desired: frozenset[str], observation: Observation) ->
 
 
 def table_picture(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
-    """A heading, then one line per node with its role and state. It has no figures that change with each write.
+    """Draw a member table: a heading, then one line per node with its role and state.
 
-    :param predicted: what a run in check mode would do.
+    Figures that change with every write are omitted.
+
+    :param predicted: the actions that check mode predicts.
     """
     table = observation.member_table
     planned = {action.node: action for action in (*predicted.prunes, *predicted.connects)}

@@ -1,8 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A discovery as plain data, and back: the ``nodes``, ``status`` and ``reasons`` of nodes_info, and where there are any
-its ``answers``, ``still_running`` and ``notes``."""
+"""Converts a discovery to the result of ``nodes_info``, and back.
+
+The result always has ``nodes``, ``status`` and ``reasons``. It has ``answers``, ``still_running`` and ``notes`` only if
+they are not empty.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +15,12 @@ from typing import Any, Dict, List, Mapping, Tuple
 
 from .._model.nodes import COMPLETE, FAILED, NODE_STATES, PARTIAL, PORT_DETAILS, READY, Answered, Discovery, Node
 
-_MOST = 10000
-"""The most entries of ``answers``, of ``still_running`` and of ``notes``."""
+_MAX_ENTRIES = 10000
+"""The maximum length of each of ``answers``, ``still_running`` and ``notes``."""
 
 
 def listing_of(discovery: Discovery) -> Dict[str, Any]:
-    """The result of nodes_info."""
+    """Convert a discovery to the result of ``nodes_info``."""
     extras = {
         "answers": [answered._asdict() for answered in discovery.answers],
         "still_running": sorted(discovery.still_running),
@@ -32,22 +35,22 @@ def listing_of(discovery: Discovery) -> Dict[str, Any]:
 
 
 def discovery_of(listing: Any, authoritative: bool = True) -> Discovery:
-    """The inverse of :func:`listing_of`.
+    """Parse a result of ``nodes_info`` into a discovery.
 
-    :raises ValueError: it is not such a listing. In particular a bare list of names is rejected, since it does not say
-        whether it is complete.
+    :raises ValueError: the value is not such a result. A plain list of names is rejected, because it does not state
+    whether it is complete.
     """
     if not isinstance(listing, Mapping) or not {"nodes", "status"} <= set(listing):
         raise ValueError(
-            "expected the result of selfheal.cluster.nodes_info, a dictionary with 'nodes', 'status' and 'reasons';"
-            " a list of nodes alone does not say whether it is complete"
+            "expected the result of selfheal.cluster.nodes_info, a dictionary with 'nodes', 'status' and 'reasons'. "
+            "A plain list of nodes is not accepted, because it may be incomplete"
         )
     reasons = [str(reason) for reason in listing.get("reasons") or []]
     status = listing["status"]
     if status == FAILED:
         return Discovery.failed(reasons, authoritative)
     if status not in (COMPLETE, PARTIAL):
-        raise ValueError(f"status {status!r} is none of {COMPLETE}, {PARTIAL}, {FAILED}")
+        raise ValueError(f"status {status!r} is not one of {COMPLETE}, {PARTIAL}, {FAILED}")
     if not isinstance(listing["nodes"], (list, tuple)):
         raise ValueError("'nodes' is not a list")
     nodes = [_node_of(node) for node in listing["nodes"]]
@@ -68,8 +71,8 @@ def _list_of(listing: Mapping[str, Any], key: str) -> List[Any]:
     given = listing.get(key)
     if given is None:
         return []
-    if not isinstance(given, (list, tuple)) or len(given) > _MOST:
-        raise ValueError(f"{key!r} is not a list of at most {_MOST} entries")
+    if not isinstance(given, (list, tuple)) or len(given) > _MAX_ENTRIES:
+        raise ValueError(f"{key!r} is not a list of at most {_MAX_ENTRIES} entries")
     return list(given)
 
 
@@ -77,19 +80,19 @@ def _texts_of(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
     given = _list_of(listing, key)
     for text in given:
         if not isinstance(text, str) or not text:
-            raise ValueError(f"{key!r}: {text!r} is not a text")
+            raise ValueError(f"{key!r}: {text!r} is not a non-empty string")
     return tuple(str(text) for text in given)
 
 
 def _answered_of(answer: Any) -> Answered:
     if not isinstance(answer, Mapping) or {"from_source", *answer} != set(Answered._fields):
-        raise ValueError(f"{answer!r} is not an answer, which is a dictionary with {', '.join(Answered._fields)}")
+        raise ValueError(f"{answer!r} is not an answer: expected a dictionary with {', '.join(Answered._fields)}")
     for key in ("question", "server"):
         if not isinstance(answer[key], str):
-            raise ValueError(f"answer: {key} {answer[key]!r} is not a text")
+            raise ValueError(f"answer: {key} {answer[key]!r} is not a string")
     for key in ("asked", "ttl"):
         if isinstance(answer[key], bool) or not isinstance(answer[key], (int, float)) or not _is_time(answer[key]):
-            raise ValueError(f"answer: {key} {answer[key]!r} is not a number of seconds from 0 on")
+            raise ValueError(f"answer: {key} {answer[key]!r} is not a non-negative number of seconds")
     from_source = answer.get("from_source", False)
     if not isinstance(from_source, bool):
         raise ValueError(f"answer: from_source {from_source!r} is neither true nor false")
@@ -104,9 +107,9 @@ def _is_time(seconds: float) -> bool:
 
 def _node_of(node: Any) -> Node:
     if not isinstance(node, Mapping) or not isinstance(node.get("name"), str) or not node["name"]:
-        raise ValueError(f"{node!r} is not a node, which is a dictionary with at least 'name'")
+        raise ValueError(f"{node!r} is not a node: expected a dictionary with at least 'name'")
     state = node.get("state") or READY
     if state not in NODE_STATES:
-        raise ValueError(f"node {node['name']!r}: state {state!r} is none of {', '.join(NODE_STATES)}")
+        raise ValueError(f"node {node['name']!r}: state {state!r} is not one of {', '.join(NODE_STATES)}")
     ports = {key: node[key] for key in ("port", *PORT_DETAILS) if key in node}
     return Node(node["name"], node.get("address"), state, dict(node.get("attributes") or {}), **ports)

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The events of a run: the difference between the cluster at its end and at its beginning.
+"""The events of a run, computed as the difference between the cluster before and after it.
 
-So a node has at most one event of each type, over all rounds and observers, and a change that was undone has none.
+A node therefore has at most one event of each type across all rounds and observers, and a change that was undone has no
+event.
 """
 
 from __future__ import annotations
@@ -36,11 +37,12 @@ def utc_now() -> str:
 
 
 class Events:
-    """Records what the run sees and does, in order; :meth:`all` works at any time.
+    """Collects a run's observations and outcomes, from which :meth:`all` computes the events at any time.
 
-    ``returned``: the undesired nodes that had left and came back, each with when and how. They leave no second time.
+    ``returned``: a message for each undesired node that left earlier and came back. Pruning such a node gives the event
+    ``came_back`` instead of a second ``left``.
 
-    :param before: the islands at the end of an earlier run: a node that was linked since then has joined too.
+    :param before: the islands at the end of an earlier run. A node that was linked since then also counts as joined.
     """
 
     def __init__(self, before: Optional[Islands] = None) -> None:
@@ -53,35 +55,37 @@ class Events:
         self._failed: dict[str, tuple[Action, str]] = {}
         self._added: dict[str, tuple[Action, str]] = {}
         self._pruned: dict[str, Action] = {}
-        self._unsure: dict[str, frozenset[Optional[str]]] = {}
+        self._unconfirmed_observers: dict[str, frozenset[Optional[str]]] = {}
         self._left: frozenset[str] = frozenset()
         self.returned: Mapping[str, str] = {}
 
     def saw(self, desired: frozenset[str], observation: Observation, plan: Plan) -> None:
-        """Record an observation. One in which no member answers is ignored, so that the one before stays valid."""
+        """Record an observation. If no member responded, the previous observation is kept instead."""
         if not observation.views:
             return
         if self._first is None:
             self._first = plan.islands
         self._desired, self._plan = desired, plan
         self._has_table = observation.member_table is not None
-        self._left = frozenset(node for node in self._pruned if self._is_out(node, observation))
+        self._left = frozenset(node for node in self._pruned if self._has_left(node, observation))
 
     def did(self, outcomes: Mapping[Action, Outcome]) -> None:
-        """Record the outcomes of a stage. What is unknown or has changed nothing yet is no event."""
-        self._did_prune({action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE})
-        self._did_connect({action: outcome for action, outcome in outcomes.items() if action.kind == CONNECT})
+        """Record the outcomes of a stage. An unknown outcome, or one that changed nothing yet, causes no event."""
+        self._record_prunes({action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE})
+        self._record_connects({action: outcome for action, outcome in outcomes.items() if action.kind == CONNECT})
 
-    def _did_prune(self, outcomes: Mapping[Action, Outcome]) -> None:
+    def _record_prunes(self, outcomes: Mapping[Action, Outcome]) -> None:
         for node, calls in _by_node(outcomes).items():
-            worked = [action for action, outcome in calls.items() if isinstance(outcome, Done)]
-            self._unsure[node] = frozenset(action.observer for action in calls if action not in worked)
-            if worked:
-                self._pruned.setdefault(node, worked[0])
-            if worked and not self._unsure[node]:
+            succeeded = [action for action, outcome in calls.items() if isinstance(outcome, Done)]
+            self._unconfirmed_observers[node] = frozenset(
+                action.observer for action in calls if action not in succeeded
+            )
+            if succeeded:
+                self._pruned.setdefault(node, succeeded[0])
+            if succeeded and not self._unconfirmed_observers[node]:
                 self._left |= {node}
 
-    def _did_connect(self, outcomes: Mapping[Action, Outcome]) -> None:
+    def _record_connects(self, outcomes: Mapping[Action, Outcome]) -> None:
         for node, calls in _by_node(outcomes).items():
             self._failed.pop(node, None)
             for action, outcome in calls.items():
@@ -94,16 +98,18 @@ class Events:
 
     @property
     def islands(self) -> Optional[Islands]:
-        """The islands that were seen last, or else those from before the run."""
+        """The most recently observed islands, or those from before the run if nothing was observed."""
         return self._before if self._first is None else self._plan.islands
 
-    def _is_out(self, node: str, observation: Observation) -> bool:
-        """Whether no member that stays lists the node, and it lists none of them. Every member that failed to prune it
-        has to have answered."""
+    def _has_left(self, node: str, observation: Observation) -> bool:
+        """Return True if the node and the remaining members no longer list each other.
+
+        Every member on which the prune did not succeed must have responded.
+        """
         staying = observation.views.keys() - self._pruned.keys()
         own = observation.views.get(node)
         return (
-            self._unsure[node] <= observation.views.keys()
+            self._unconfirmed_observers[node] <= observation.views.keys()
             and not any(node in observation.views[name].peers for name in staying)
             and (own is None or own.peers.isdisjoint(staying | self._desired))
         )
@@ -113,9 +119,9 @@ class Events:
         return [*self._joins(), *self._additions(), *self._leaves(), *self._failures(), *self._refusals()]
 
     def _joins(self) -> Iterator[RunEvent]:
-        beginnings = [islands for islands in (self._first, self._before) if islands is not None]
-        new = frozenset().union(*(joined(islands, self._plan.islands) for islands in beginnings))
-        reason = "it is a full member now" if self._has_table else "it is in the largest island now"
+        baselines = [islands for islands in (self._first, self._before) if islands is not None]
+        new = frozenset().union(*(joined(islands, self._plan.islands) for islands in baselines))
+        reason = "it is a full member now" if self._has_table else "the node is now a full member"
         for node in sorted(new & self._desired):
             yield run_event("joined", node, reason, self._connected.get(node))
 
@@ -143,7 +149,7 @@ class Events:
 
 
 def joined(before: Islands, after: Islands) -> frozenset[str]:
-    """The nodes that were linked into the largest island: all but the largest part that was one island before."""
+    """Return the nodes that joined the largest island: all except the largest group that was already connected."""
     largest = frozenset(after[0]) if after else frozenset()
     parts = [largest & frozenset(island) for island in before]
     return largest - max(parts, key=len, default=frozenset())
@@ -157,7 +163,7 @@ def _by_node(outcomes: Mapping[Action, Outcome]) -> dict[str, dict[Action, Outco
 
 
 def _is_same_link(failed: Action, other: Action) -> bool:
-    """Whether ``other``, planned or refused, is still about the link that failed. Either end of a link can call."""
+    """Return True if the planned or refused action ``other`` concerns the link that failed, from either end."""
     if CONNECT not in (other.kind, other.refused):
         return False
     return other.node == failed.node or (other.node, other.observer) == (failed.observer, failed.node)

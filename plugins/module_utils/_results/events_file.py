@@ -14,7 +14,7 @@ from .._model.errors import OptionError
 
 
 class EventsFile:
-    """The file is opened anew for each event, so that it can be rotated. A missing file is created with mode 0600.
+    """Appends events to a file, which is created with mode 0600 and reopened each time to allow log rotation.
 
     ``problems``: the warnings for the user. A full disk does not end a loop.
 
@@ -28,7 +28,7 @@ class EventsFile:
         self._topology = topology
         self._path = path
         self._mask = mask
-        self._is_torn = False
+        self._has_partial_line = False
         try:
             self._append(b"")
         except OSError as error:
@@ -37,11 +37,11 @@ class EventsFile:
     def append(self, event: Mapping[str, Any]) -> None:
         line = json.dumps(self._mask({"topology": self._topology, **event})) + "\n"
         # An incomplete line, left by a full disk, must not merge with this one.
-        beginning = "\n" if self._is_torn else ""
+        prefix = "\n" if self._has_partial_line else ""
         try:
-            self._append((beginning + line).encode())
+            self._append((prefix + line).encode())
         except OSError as error:
-            self.problems = [f"not every event could be written to events_file: {error.strerror}"]
+            self.problems = [f"some events could not be written to events_file: {error.strerror}"]
 
     def _append(self, data: bytes) -> None:
         if self._path is None:
@@ -53,6 +53,6 @@ class EventsFile:
             written = os.write(file, data)
         finally:
             os.close(file)
-        self._is_torn = written < len(data)
-        if self._is_torn:
+        self._has_partial_line = written < len(data)
+        if self._has_partial_line:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The warnings whose facts are also in the result. The playbooks leave them to their report, which prints each once."""
+"""The warnings that repeat facts from the result. Playbooks suppress them, because their report shows each once."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .._model.results import RefusalCause
 from .causes import causes, few
 
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
-"""The environment variable by which a playbook announces its report to a module in another process."""
+"""A playbook sets this environment variable to signal to modules that it will print a report."""
 PARTIAL_DISCOVERY = "the discovery is partial: "
 IS_UNDER_WAY = " is under way: "
 
@@ -35,11 +35,11 @@ def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, st
     for one in refusals:
         yield f"{one['action']} of {few(one['nodes'])} refused ({one['reason']}): {one['detail']}"
     for names, reason in causes(unreachable):
-        yield f"{few(names)} gave no answer: {reason}"
+        yield f"{few(names)} did not respond: {reason}"
 
 
 def without_findings(warnings: Iterable[str], result: Mapping[str, Any]) -> list[str]:
-    """Return the warnings whose facts the result lacks. Each warning starts with ``topology 'name': ``."""
+    """Return only the warnings that do not repeat the result. Each warning starts with ``topology 'name': ``."""
     refusals = result.get("refusal_causes", ())
     starts = [one["detail"] for one in refusals if one["reason"] == Reason.AWAITING_START and one["detail"]]
     # A connect that failed because its node is unreachable quotes the cause that the report shows for that node.

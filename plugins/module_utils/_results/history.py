@@ -17,7 +17,7 @@ from .._model.results import Link, MembershipResult, RunEvent, Step, TimedEvent
 from .events import Emit, run_event, with_time
 from .record import FLAPPING, MOST_KEPT, Earlier, RunRecord
 
-_EMITTED_AGAIN_AFTER = 3600.0
+_REPEAT_INTERVAL = 3600.0
 """Seconds after which a flapping refusal is emitted again."""
 
 _Key = Tuple[str, Optional[str], str]
@@ -48,7 +48,7 @@ class History:
         self._emitted_at: dict[Optional[str], float] = {}
         self.problem: Optional[str] = None
         self._state_problems: Sequence[str] = ()
-        self._number_of = {CONNECT: 0, PRUNE: 0}
+        self._counts = {CONNECT: 0, PRUNE: 0}
         self._rounds = 0
         self._timings: dict[str, float] = {}
         self._last: Optional[MembershipResult] = None
@@ -73,16 +73,16 @@ class History:
         self._connected.extend(done["connected"])
         self._pruned.extend(done["pruned"])
         self._steps.extend(done["steps"])
-        self._number_of[CONNECT] += len(done["connected"])
-        self._number_of[PRUNE] += len(done["pruned"])
+        self._counts[CONNECT] += len(done["connected"])
+        self._counts[PRUNE] += len(done["pruned"])
         for event in self._presence.changes(self.record.discovery, self.record.observation):
             self._add_event(event)
-        self._emit_news(done["events"])
+        self._emit_new_events(done["events"])
         self._emit_state_problems(state_problems)
         self._emit_problem(problem)
 
     def note(self, text: str) -> None:
-        """Add a message of the watch."""
+        """Emit a message from the source's watch as a ``watch`` event."""
         self._add_event(run_event("watch", None, text))
 
     def announce(self, event: str, text: str) -> None:
@@ -94,7 +94,7 @@ class History:
         """The verdict and the number of responding nodes, in a few words."""
         last = self._last or self.record.membership_result()
         if not last["verdict"]:
-            return "nothing is known yet"
+            return "no verdict yet"
         answering = len(set(last["desired"]) - last["unreachable_nodes"].keys())
         nodes = f", {answering} of {len(last['desired'])} nodes answer" if last["desired"] else ""
         return f"{last['verdict']}{nodes}"
@@ -102,7 +102,7 @@ class History:
     @property
     def totals(self) -> str:
         """The changes since the start of the loop, in a few words."""
-        return f"connected {self._number_of[CONNECT]}, pruned {self._number_of[PRUNE]} in {self._rounds} rounds"
+        return f"connected {self._counts[CONNECT]}, pruned {self._counts[PRUNE]} in {self._rounds} rounds"
 
     def result(self) -> MembershipResult:
         """The result of ``membership``, with a ``time`` in each event."""
@@ -125,7 +125,7 @@ class History:
         """The warnings for users that belong to the result."""
         return self._last_warnings if self._last else self.record.warnings
 
-    def _emit_news(self, events: Sequence[RunEvent]) -> None:
+    def _emit_new_events(self, events: Sequence[RunEvent]) -> None:
         """Emit the events of a run, except for lasting conditions that were emitted when they began."""
         lasting = frozenset(
             (event["event"], event["node"], event["reason"])
@@ -133,20 +133,20 @@ class History:
             if event["event"] in ("connect_failed", "prune_refused")
         )
         for event in events:
-            if (event["event"], event["node"], event["reason"]) not in self._outstanding and self._is_news(event):
+            if (event["event"], event["node"], event["reason"]) not in self._outstanding and self._should_emit(event):
                 self._add_event(event)
         self._outstanding = lasting
 
-    def _is_news(self, event: RunEvent) -> bool:
+    def _should_emit(self, event: RunEvent) -> bool:
         if event["reason"] not in FLAPPING:
             return True
         # Partial DNS answers concern all nodes, so this is emitted once for all of them.
-        about = event["node"] if event["reason"] != Reason.SAMPLES else event["reason"]
+        subject = event["node"] if event["reason"] != Reason.SAMPLES else event["reason"]
         now = time.monotonic()
-        self._emitted_at = {key: at for key, at in self._emitted_at.items() if at > now - _EMITTED_AGAIN_AFTER}
-        if about in self._emitted_at:
+        self._emitted_at = {key: at for key, at in self._emitted_at.items() if at > now - _REPEAT_INTERVAL}
+        if subject in self._emitted_at:
             return False
-        self._emitted_at[about] = now
+        self._emitted_at[subject] = now
         return True
 
     def _emit_state_problems(self, problems: Sequence[str]) -> None:
@@ -154,14 +154,14 @@ class History:
             if problem not in self._state_problems:
                 self._add_event(run_event("memory", None, problem))
         if self._state_problems and not problems:
-            self._add_event(run_event("memory", None, "it can be used again"))
+            self._add_event(run_event("memory", None, "the state directory is usable again"))
         self._state_problems = problems
 
     def _emit_problem(self, problem: Optional[str]) -> None:
         if problem and problem != self.problem:
             self._add_event(run_event("round_failed", None, problem))
         elif self.problem and not problem:
-            self._add_event(run_event("recovered", None, "the rounds continue"))
+            self._add_event(run_event("recovered", None, "rounds are succeeding again"))
         self.problem = problem
 
     def _add_event(self, event: RunEvent) -> None:
@@ -181,7 +181,7 @@ class Presence:
         self._lost: frozenset[str] = frozenset()
 
     def changes(self, discovery: Optional[Discovery], observation: Observation) -> Iterator[RunEvent]:
-        """``lost`` for each node that answered before and does not now, ``back`` for each that was lost and does."""
+        """Yield ``lost`` for each node that stopped responding, and ``back`` for each lost node that responds again."""
         answering = frozenset(observation.views)
         if not discovery or discovery.status == FAILED or not answering:
             return
@@ -194,6 +194,6 @@ class Presence:
             self._answered &= discovery.names
             self._lost &= discovery.names
         for node in sorted(lost):
-            yield run_event("lost", node, f"it no longer answers: {observation.unreachable[node].reason}")
+            yield run_event("lost", node, f"the node stopped responding: {observation.unreachable[node].reason}")
         for node in sorted(back):
-            yield run_event("back", node, "it answers again")
+            yield run_event("back", node, "the node is responding again")

@@ -46,12 +46,12 @@ MOST_KEPT = 1000
 """A result keeps this many of the newest steps, events, connects and prunes. A loop emits each event at once."""
 
 SUMMARY_ABOVE = 50
-"""Above this number of views, only those that differ from the whole cluster are returned, unless ``full`` is set."""
+"""With more views than this, a result omits the views that list all members, unless ``full`` is set."""
 
 FLAPPING = (Reason.NOT_YET, Reason.SAMPLES)
-"""The reasons of refusals that flap with the answers of a source."""
+"""The refusal reasons that can come and go with each answer from the source."""
 
-_NOT_ASKED = Discovery.failed(["the source was not asked"])
+_NOT_QUERIED = Discovery.failed(["the source was not queried"])
 
 
 class Earlier(NamedTuple):
@@ -61,7 +61,7 @@ class Earlier(NamedTuple):
     verdict: Optional[str] = None
 
 
-_NOTHING = Earlier()
+_NO_EARLIER_RUN = Earlier()
 
 log = logging.getLogger(__name__)
 
@@ -80,7 +80,7 @@ class RunRecord:
         topology: str,
         full: bool,
         check_mode: bool = False,
-        earlier: Earlier = _NOTHING,
+        earlier: Earlier = _NO_EARLIER_RUN,
         emit: Optional[Emit] = None,
     ) -> None:
         self.rounds = 0
@@ -130,10 +130,12 @@ class RunRecord:
             self._warnings.append(text)
 
     def came_back(self, names: Mapping[str, str]) -> None:
-        """Record the undesired members that had left already, each with the time at which it left."""
+        """Record the undesired members that left earlier and are back. ``names`` maps each to the time it left."""
         self.events.returned = {
-            name: f"it left at {when} and came back: something connects it again, its own software say (policy.fence "
-            "keeps out a node that is pruned)"
+            name: (
+                f"the node left at {when} and is back, so something reconnects it, possibly its own software. To keep "
+                "pruned nodes out, set policy.fence: true"
+            )
             for name, when in names.items()
         }
         for name, why in self.events.returned.items():
@@ -143,7 +145,7 @@ class RunRecord:
         """Record what a real run would do. ``preparation`` is what the driver does before its first change."""
         self._predicted = feasible(plan, self.observation)
         if preparation and plan.stages:
-            self.warn(f"a run that changes something would first {preparation}")
+            self.warn(f"before its first change, a real run would {preparation}")
 
     def start_round(self, number: int) -> None:
         self.rounds = number
@@ -176,7 +178,7 @@ class RunRecord:
 
     @property
     def outstanding(self) -> frozenset[str]:
-        """The nodes that the last plan would connect or prune, or refuses to."""
+        """The nodes for which the last plan has a connect, a prune or a refusal."""
         actions = self._plan.actions if self._plan else ()
         return frozenset(action.node for action in actions if action.kind != KEEP)
 
@@ -199,7 +201,7 @@ class RunRecord:
         return feasible(self._plan, self.observation) if self._plan else None
 
     def has_unreachable(self, state: str) -> bool:
-        """Whether a desired node in this state gave no answer."""
+        """Return True if a desired node in this state is unreachable."""
         nodes = self.discovery.nodes if self.discovery else ()
         return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
 
@@ -224,19 +226,19 @@ class RunRecord:
         ]
         return {
             "changed": False,
-            **self._seen(plan),
+            **self._common_result(plan),
             "plan": actions,
             "changes": self.past_changes,
             "changing": self.lock_holder,
         }
 
     def membership_result(self) -> MembershipResult:
-        """The result of ``membership``, in check mode a prediction; also for a run that ended early."""
+        """Build the result of ``membership``, even if the run ended early. In check mode it is a prediction."""
         plan = self._plan or Plan()
         actions = self._predicted or Plan((*self._connected, *self._pruned))
         return {
             "changed": bool(actions.connects or actions.prunes),
-            **self._seen(plan),
+            **self._common_result(plan),
             "connected": [_link(action) for action in actions.connects],
             "pruned": [_link(action) for action in actions.prunes],
             "steps": _planned_steps(self._predicted) if self._predicted else list(self._steps),
@@ -248,9 +250,9 @@ class RunRecord:
 
     @property
     def warnings(self) -> list[str]:
-        """The warnings that accompany either result."""
+        """The warnings for the result of ``membership`` or ``membership_info``."""
         plan = self._plan or Plan()
-        discovery = self.discovery or _NOT_ASKED
+        discovery = self.discovery or _NOT_QUERIED
         texts = list(self._warnings)
         if discovery.status not in (COMPLETE, FAILED):
             texts.append(f"{PARTIAL_DISCOVERY}{'; '.join(discovery.reasons)}")
@@ -262,7 +264,7 @@ class RunRecord:
 
     @property
     def members(self) -> Sequence[str]:
-        """All nodes that answered last, or were listed."""
+        """All nodes that responded in the last observation, and the peers that they list."""
         return sorted(self.observation.members)
 
     @property
@@ -287,7 +289,7 @@ class RunRecord:
             changed: VerdictEvent = {
                 "event": "verdict_changed",
                 "node": None,
-                "reason": f"{after}, it was {before}",
+                "reason": f"{after} (was {before})",
                 "observer": None,
                 "operation": None,
                 "before": before,
@@ -297,13 +299,13 @@ class RunRecord:
 
     @property
     def _busy(self) -> Optional[str]:
-        """Why a run that may change the cluster did not. An inspection has no rounds, and is never busy."""
+        """The message for a run that changed nothing because another run held the lock. None for an inspection."""
         if not (self.rounds and self.lock_holder):
             return None
-        return f"busy: {self.lock_holder}, is changing this cluster, so nothing was changed; the next run goes on"
+        return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
 
-    def _seen(self, plan: Plan) -> Seen:
-        discovery = self.discovery or _NOT_ASKED
+    def _common_result(self, plan: Plan) -> Seen:
+        discovery = self.discovery or _NOT_QUERIED
         return {
             "time": utc_now(),
             "verdict": self.verdict,
@@ -344,8 +346,8 @@ class RunRecord:
         views = self.observation.views
         chosen = sorted(views)
         if len(views) > SUMMARY_ABOVE and not self._full:
-            everyone = self.observation.members
-            chosen = [name for name in chosen if views[name].peers != everyone - {name}]
+            all_members = self.observation.members
+            chosen = [name for name in chosen if views[name].peers != all_members - {name}]
         return {name: sorted(views[name].peers) for name in chosen}
 
     def _picture(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
@@ -371,10 +373,10 @@ def feasible(plan: Plan, observation: Observation) -> Plan:
 
     A run still tries those connects, because the node may have started since.
     """
-    lost = frozenset(name for name, why in observation.unreachable.items() if why.hopeless)
-    if not lost:
+    down = frozenset(name for name, why in observation.unreachable.items() if why.hopeless)
+    if not down:
         return plan
-    return replace(plan, actions=tuple(one for one in plan.actions if one.kind != CONNECT or one.node not in lost))
+    return replace(plan, actions=tuple(one for one in plan.actions if one.kind != CONNECT or one.node not in down))
 
 
 def _planned_steps(plan: Plan) -> list[Step]:
@@ -404,7 +406,7 @@ def _unfinished(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str
     what = f"the step to {verb} {action.node}" if action.operation else f"{action.kind} of {action.node}"
     if isinstance(outcome, Pending):
         return f"{what}{IS_UNDER_WAY}{outcome.reason}" + (f" ({outcome.progress})" if outcome.progress else "")
-    return f"{what} may have been carried out or not, so nothing more is changed in this run: {outcome.reason}"
+    return f"the outcome of {what} is unknown, so nothing more is changed in this run: {outcome.reason}"
 
 
 def _table(table: Optional[MemberTable]) -> Optional[TableSeen]:

@@ -13,14 +13,14 @@ from .._model.plan import CONNECT, PRUNE
 from .events import Emit, run_event, with_time
 
 QUIET = 5.0
-"""Seconds of a phase after which people want to know what is going on."""
-_AGAIN = 30.0
+"""Seconds that a phase may take before the first ``waiting`` event."""
+_REPEAT_INTERVAL = 30.0
 _REASONS = {
     "discover": "the source has not answered yet",
-    "confirm": "further discoveries have to miss a node before it is pruned",
-    "turn": "another run changes this cluster",
+    "confirm": "more discoveries must confirm that a node is gone before it is pruned",
+    "turn": "another run is changing this cluster",
     "observe": "some members have not answered yet",
-    "settle": "the members do not agree yet on who is in the cluster",
+    "settle": "the members do not yet agree on the membership",
     CONNECT: "nodes are being connected",
     PRUNE: "members are being pruned",
 }
@@ -40,7 +40,7 @@ def report_waiting(phase: str, emit: Optional[Emit]) -> Iterator[None]:
         nonlocal timer
         reason = f"{_REASONS[phase]} ({loop.time() - began:.0f} s)"
         emit(with_time(run_event("waiting", None, reason)))
-        timer = loop.call_later(_AGAIN, remind)
+        timer = loop.call_later(_REPEAT_INTERVAL, remind)
 
     timer = loop.call_later(QUIET, remind)
     try:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules of a system that no driver knows: a user declares facts about its members, and they choose the kind."""
+"""Chooses the rules for a system without a built-in driver, from the facts that the user declares about it."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ class DeclaredFacts:
 
 
 def rules_of(facts: DeclaredFacts) -> Rules:
-    """The rules for members with these facts.
+    """Return the rules that match the declared facts.
 
-    ``exclusive`` only counts for a transitive mesh: no system is known that is exclusive and not transitive.
+    ``exclusive`` applies only to a transitive mesh, because no known system is exclusive without being transitive.
     """
     kind = _kind_of(facts)
     return kind(

@@ -22,7 +22,7 @@ from .store import StateStore
 
 
 class AbsenceTracker:
-    """Stores the polls that :class:`Absences` counts. ``caches`` has seen every answer of the source."""
+    """Records the topology's polls in the state file. ``caches`` tracks the TTL of every answer from the source."""
 
     def __init__(self, store: StateStore, topology: Topology) -> None:
         self.caches = Caches()
@@ -36,7 +36,7 @@ class AbsenceTracker:
     def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
         """Record a discovery, successful or not, and update the topology's claims in the same write.
 
-        :param attempt: its number in the round. The source's cross-check, if there is one, is queried from 1 on.
+        :param attempt: 0 for a round's first discovery. Later attempts also query the source's cross-check, if any.
         """
         self.caches.saw(discovery.answers)
         now = self._store.clock()
@@ -54,7 +54,7 @@ class AbsenceTracker:
         self._last_discovery_counted = self._store.state.looks.last == now.seconds
 
     def _count(self, discovery: Discovery, state: State, now: float) -> bool:
-        """Count a complete discovery. Return False if it may be cached, is suddenly empty, or is a partial answer."""
+        """Count a complete discovery as a poll. Return False if it may be cached, unexpectedly empty, or a sample."""
         self.caches.saw(state.longest.values())
         state.longest = dict(self.caches.longest)
         absences = self._absences(state)
@@ -78,7 +78,7 @@ class AbsenceTracker:
         found = replace(self._absences(store.state).absence(now.seconds), claimed=claimed, known=store.state.known)
         if store.file:
             return replace(found, clock=lambda ago: utc(now.wall - ago))
-        problem = f"the removal cannot be recorded, so it waits until this is fixed: {store.file_problem}"
+        problem = f"the removal cannot be recorded, so it waits until this problem is fixed: {store.file_problem}"
         return replace(found, state_problem=problem if store.file_problem else "")
 
     def missing_since(self, members: Sequence[str]) -> dict[str, str]:

@@ -22,17 +22,18 @@ from .clock import Moment
 from .schema import State, Unlisted, decoded
 from .store import read_state, was_written_within
 
-_AN_HOUR, _A_DAY = 3600.0, 86400.0
-_SAME_TIME = 600.0
-"""Seconds within which the nodes of a cluster do not all get new addresses."""
-_MOST_UNLISTED = 4096
+_HOUR, _DAY = 3600.0, 86400.0
+_ADDRESS_COMPARISON_WINDOW = 600.0
+"""Addresses are compared only if polled within these seconds, in which a cluster does not replace all its addresses."""
+_MAX_UNLISTED = 4096
 _INDEX_LIFETIME = 5.0
 _UNREADABLE = (
-    "memory: the file in {} is damaged, or of a newer selfheal.cluster. For a day, or until its topology has a run "
-    "that mends it, no node that it may list is pruned. If there is no such topology any more, remove that folder"
+    "the state file in {} (option memory) is damaged or from a newer selfheal.cluster, so no node that it may list "
+    "is pruned. This clears after a day, or when a run of its topology rewrites the file. If that topology no longer "
+    "exists, delete the directory"
 )
-_PASSING = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.ESTALE)
-"""Errors that may come between two steps of a run, and that do not mean that there is no memory."""
+_TRANSIENT_ERRORS = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EIO, errno.ESTALE)
+"""Errors that can appear in the middle of a run, and do not mean that the state directory is absent."""
 
 
 class Claim(NamedTuple):
@@ -50,7 +51,10 @@ ReadClaims = Callable[[str, AbstractSet[str], AbstractSet[str], Moment], Iterabl
 
 
 class ForeignClaims:
-    """``found``: the topology that claims each node, as of the last :meth:`refresh`; empty if any topology may."""
+    """The claims that other topologies have on this topology's undesired members.
+
+    ``found``: the topology that claims each node as of the last :meth:`refresh`, or "" if it is unknown.
+    """
 
     def __init__(
         self, folder: Optional[str], read: ReadClaims, clock: Callable[[], Moment], warn: Callable[[str], None]
@@ -84,17 +88,19 @@ def update_own_claims(
     :param cross_checked: whether the discovery queried the source's cross-check, if there is one.
     """
     lists_all = discovery.authoritative or policy.prune_unauthoritative
-    period = policy.absent_for_live if lists_all and cross_checked else _A_DAY
+    period = policy.absent_for_live if lists_all and cross_checked else _DAY
     listed = {name: state.nodes.get(name) for name in discovery.still_running}
     listed.update((node.name, node.address) for node in discovery.nodes)
-    off = {name: state.unlisted.get(name, Unlisted()) for name in state.nodes if name not in listed}
+    unlisted = {name: state.unlisted.get(name, Unlisted()) for name in state.nodes if name not in listed}
     if gap is not None:
         passed = counted_seconds(gap, period)
-        off = {name: Unlisted(looks + 1, seconds + passed if looks else 0.0) for name, (looks, seconds) in off.items()}
-    claimed = [name for name, (looks, seconds) in off.items() if looks < policy.confirmations or seconds < period]
-    claimed = claimed[-_MOST_UNLISTED:]
+        unlisted = {
+            name: Unlisted(polls + 1, seconds + passed if polls else 0.0) for name, (polls, seconds) in unlisted.items()
+        }
+    claimed = [name for name, (polls, seconds) in unlisted.items() if polls < policy.confirmations or seconds < period]
+    claimed = claimed[-_MAX_UNLISTED:]
     state.nodes = {**{name: state.nodes[name] for name in claimed}, **listed}
-    state.unlisted = {name: off[name] for name in claimed}
+    state.unlisted = {name: unlisted[name] for name in claimed}
 
 
 def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
@@ -107,33 +113,37 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
     :param members: all members of the cluster.
     """
     wanted = [json.dumps(name).encode() for name in names]
-    of_all = os.path.dirname(folder)
+    state_directory = os.path.dirname(folder)
     try:
-        with os.scandir(of_all) as entries:
-            places = [entry.path for entry in entries if entry.path != folder]
+        with os.scandir(state_directory) as entries:
+            paths = [entry.path for entry in entries if entry.path != folder]
     except OSError as error:
-        if error.errno in _PASSING:  # the last state update has reported any other error
-            yield from (Claim(name, "", f"memory: {of_all} cannot be listed: {error.strerror}") for name in names)
+        if error.errno in _TRANSIENT_ERRORS:  # the last state update has reported any other error
+            problem = f"state directory {state_directory} (option memory) cannot be listed: {error.strerror}"
+            yield from (Claim(name, "", problem) for name in names)
         return
     own: Optional[State] = None
-    for place in places:
+    for path in paths:
         try:
-            content = read_state(place)
-            # Most files name none of them, and reading thousands as JSON takes seconds. One that is cut off may have.
+            content = read_state(path)
+            # Parsing thousands of files takes seconds, so skip those that mention none of the nodes. A truncated file
+            # may have mentioned one.
             if content.endswith(b"}") and not any(name in content for name in wanted):
                 continue
             state = decoded(content, now)
         except (FileNotFoundError, NotADirectoryError):
             continue  # its first run has not written it yet
         except (OSError, ValueError):
-            if was_written_within(_A_DAY, place, now):
-                yield from (Claim(name, os.path.basename(place), _UNREADABLE.format(place)) for name in names)
+            if was_written_within(_DAY, path, now):
+                yield from (Claim(name, os.path.basename(path), _UNREADABLE.format(path)) for name in names)
             continue
-        if not _is_within(_A_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
+        if not _is_within(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
             continue
-        own = own or _own(folder, now)
-        is_elsewhere = _is_within(_SAME_TIME, state.looks.last, now) and _are_elsewhere(own.nodes, state.nodes)
-        if not (is_elsewhere or _is_former_self(own, state, now)):
+        own = own or _read_own_state(folder, now)
+        is_other_cluster = _is_within(_ADDRESS_COMPARISON_WINDOW, state.looks.last, now) and _have_different_addresses(
+            own.nodes, state.nodes
+        )
+        if not (is_other_cluster or _is_outdated_own_state(own, state, now)):
             yield from (Claim(name, state.topology) for name in names & state.nodes.keys())
 
 
@@ -141,27 +151,27 @@ def _is_within(seconds: float, at: Optional[float], now: Moment) -> bool:
     return at is not None and now.seconds - at < seconds
 
 
-def _own(folder: str, now: Moment) -> State:
+def _read_own_state(folder: str, now: Moment) -> State:
     try:
         return decoded(read_state(folder), now)
     except (OSError, ValueError):
         return State()
 
 
-def _is_former_self(own: State, other: State, now: Moment) -> bool:
+def _is_outdated_own_state(own: State, other: State, now: Moment) -> bool:
     """Return True if the other state belongs to this topology before it was edited.
 
     Two inventories may each have a topology of the same name for parts of the cluster. Then both continue to run.
     """
     if own.topology != other.topology or own.began is None or other.ran is None:
         return False
-    # When a second inventory has its first run, the first one has had all of its own before that.
-    is_over = other.ran < own.began and not _is_within(_AN_HOUR, other.ran, now)
+    # Being older is not enough: on a second inventory's first run, all runs of the first inventory are older too.
+    has_stopped = other.ran < own.began and not _is_within(_HOUR, other.ran, now)
     both = own.nodes.keys() & other.nodes.keys()
-    return is_over and 2 * len(both) > min(len(own.nodes), len(other.nodes))
+    return has_stopped and 2 * len(both) > min(len(own.nodes), len(other.nodes))
 
 
-def _are_elsewhere(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
+def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
     """Return True if all nodes that both list differ in address. A single node may just have been restarted."""
     both = [(canonical(ours[name]), canonical(theirs[name])) for name in ours.keys() & theirs.keys()]
     known = [pair for pair in both if all(pair)]
@@ -169,12 +179,12 @@ def _are_elsewhere(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optio
 
 
 def _may_be_claimed(folder: str, names: AbstractSet[str]) -> bool:
-    index = shared(_Index)
+    index = shared(_ClaimIndex)
     claimants = index.claimants(os.path.dirname(folder)) if index else None
-    return claimants is None or any(place != folder for name in names for place in claimants.get(name, ()))
+    return claimants is None or any(path != folder for name in names for path in claimants.get(name, ()))
 
 
-class _Index:
+class _ClaimIndex:
     """The directories of the topologies that claim each node, shared by the runs of one process.
 
     Without the index, each of a thousand topologies that has a member to prune reads the state files of all others.
@@ -200,16 +210,16 @@ def _claimants(directory: str) -> Optional[dict[str, set[str]]]:
     now = moment.now()
     claimants: dict[str, set[str]] = {}
     try:
-        places = [os.path.join(directory, name) for name in os.listdir(directory)]
+        paths = [os.path.join(directory, name) for name in os.listdir(directory)]
     except OSError:
         return None
-    for place in places:
+    for path in paths:
         try:
-            for name in decoded(read_state(place), now).nodes:
-                claimants.setdefault(name, set()).add(place)
+            for name in decoded(read_state(path), now).nodes:
+                claimants.setdefault(name, set()).add(path)
         except (FileNotFoundError, NotADirectoryError):
             continue
         except (OSError, ValueError):
-            if was_written_within(_A_DAY, place, now):
+            if was_written_within(_DAY, path, now):
                 return None
     return claimants

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Time that two processes can compare."""
+"""A clock whose readings can be compared between processes and across reboots."""
 
 from __future__ import annotations
 
@@ -14,16 +14,18 @@ _BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 
 class Moment(NamedTuple):
-    """``boot``: which start of the machine ``seconds``, on its monotonic clock, are counted from; empty if unknown.
-    ``wall``: seconds since 1970, by a clock that may jump."""
+    """A point in time on both the monotonic clock and the wall clock.
+
+    ``boot``: the boot ID to which the monotonic ``seconds`` belong, or empty if it is unknown.
+    ``wall``: Unix time, which may jump.
+    """
 
     boot: str
     seconds: float
     wall: float
 
     def since(self, earlier: Moment) -> float:
-        """The seconds since then, 0 if a clock that went backward hides them. The wall clock counts only where the
-        machine was started anew."""
+        """Return the seconds since ``earlier``, never negative. The wall clock is used only across a reboot."""
         if self.boot and self.boot == earlier.boot:
             return max(0.0, self.seconds - earlier.seconds)
         return max(0.0, self.wall - earlier.wall)
@@ -44,7 +46,7 @@ def iso_time(wall: float) -> str:
 
 
 def now() -> Moment:
-    """By the clock of the event loop, where one runs."""
+    """Return the current moment, using the event loop's clock if a loop is running."""
     try:
         seconds = asyncio.get_running_loop().time()
     except RuntimeError:

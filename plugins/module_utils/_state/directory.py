@@ -11,6 +11,7 @@ import json
 import os
 import pwd
 import re
+import shlex
 import stat
 from typing import Any, Optional
 
@@ -20,9 +21,9 @@ from .._strategies.registry import options_of
 
 _NAME = "selfheal.cluster"
 _VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
-_OFF = ("false", "no", "none", "")
+_DISABLED_VALUES = ("false", "no", "none", "")
 _UNNAMED = "default"
-_OTHER = re.compile(r"[^A-Za-z0-9_.-]+")
+_UNSAFE_CHARACTERS = re.compile(r"[^A-Za-z0-9_.-]+")
 
 
 class StateError(ClusterError):
@@ -30,22 +31,22 @@ class StateError(ClusterError):
 
 
 def folder_of(given: Optional[str], topology: Topology) -> Optional[str]:
-    """The topology's own folder, found by its name and by what makes it this cluster and no other of that name.
+    """Return the topology's subdirectory, named after the topology and a digest of its source, driver and scope.
 
-    :param given: the option ``memory``: a folder, or None for the one of the environment, or in Ansible's home.
-    :returns: None if nothing is to be remembered: the option is false, or neither it nor the topology's name is given.
-    :raises StateError: the option does not name a folder.
+    :param given: the option ``memory``. None selects the directory from the environment, or one in Ansible's home.
+    :returns: None if no state is stored: the option is false, or it is unset and the topology has no name.
+    :raises StateError: the option is not an absolute path.
     """
     if given is None:
         if topology.name == _UNNAMED:
             return None
         given = os.environ.get(_VARIABLE) or os.path.join(os.environ.get("ANSIBLE_HOME") or "~/.ansible", _NAME)
-    elif given.strip().lower() in _OFF:
+    elif given.strip().lower() in _DISABLED_VALUES:
         return None
-    place = os.path.expandvars(os.path.expanduser(given))
-    if not os.path.isabs(place):
-        raise StateError(f"memory: {given!r} is not an absolute path: write it from / or ~ on")
-    return os.path.join(place, f"{_OTHER.sub('_', topology.name)[:64]}-{_digest(topology)}")
+    path = os.path.expandvars(os.path.expanduser(given))
+    if not os.path.isabs(path):
+        raise StateError(f"state directory {given!r} (option memory) is not an absolute path. Start it with / or ~")
+    return os.path.join(path, f"{_UNSAFE_CHARACTERS.sub('_', topology.name)[:64]}-{_digest(topology)}")
 
 
 def _digest(topology: Topology) -> str:
@@ -57,30 +58,36 @@ def _digest(topology: Topology) -> str:
 
 
 def prepare(folder: str) -> None:
-    """Make it, and the one that it is in, for this user alone.
+    """Create the topology's directory and its parent, accessible only to the current user.
 
-    :raises StateError: it cannot be made, or somebody else could write to it.
+    :raises StateError: a directory cannot be created, or another user could write to it.
     """
-    for place in (os.path.dirname(folder), folder):
+    for path in (os.path.dirname(folder), folder):
         try:
-            os.makedirs(place, 0o700, exist_ok=True)
-            found = os.lstat(place)
+            os.makedirs(path, 0o700, exist_ok=True)
+            found = os.lstat(path)
         except FileExistsError:
-            raise StateError(f"memory: {place} is a file, not a folder: name another one") from None
+            raise StateError(f"state directory {path} (option memory) is a file. Choose another path") from None
         except OSError as error:
-            raise StateError(f"memory: {place} cannot be made: {error.strerror}") from error
+            raise StateError(f"state directory {path} (option memory) cannot be created: {error.strerror}") from error
         if stat.S_ISLNK(found.st_mode):
-            raise StateError(f"memory: {place} is a link: name the folder that it leads to")
+            raise StateError(f"state directory {path} (option memory) is a symbolic link. Use the link's target")
         if found.st_uid != os.geteuid():
-            raise StateError(f"memory: {place} belongs to another user: name a folder inside of it, or another one")
-        if found.st_mode & stat.S_IWOTH or (found.st_mode & stat.S_IWGRP and not _is_ours_alone(found.st_gid)):
-            raise StateError(f"memory: others may write to {place}: take that right away, with chmod go-w")
+            raise StateError(
+                f"state directory {path} (option memory) belongs to another user. Use a subdirectory of it, or "
+                "another path"
+            )
+        if found.st_mode & stat.S_IWOTH or (found.st_mode & stat.S_IWGRP and not _is_private_group(found.st_gid)):
+            raise StateError(
+                f"state directory {path} (option memory) is writable by other users. Run `chmod go-w "
+                f"{shlex.quote(path)}`"
+            )
 
 
-def _is_ours_alone(group: int) -> bool:
-    """Whether nobody else is in the group, so that its rights are this user's.
+def _is_private_group(group: int) -> bool:
+    """Return True if the current user is the only member of the group, so that group write access is safe.
 
-    Kubernetes gives each folder of a volume to the group of the pod, with the right to write, each time it mounts it.
+    Each time Kubernetes mounts a volume, it makes all its directories writable by the pod's group.
     """
     if group != os.getegid():
         return False

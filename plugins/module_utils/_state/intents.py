@@ -25,7 +25,7 @@ class TableState:
 
     @property
     def ours(self) -> AbstractSet[str]:
-        """The ids of the members that runs have added and that have not started since."""
+        """The IDs of the members that a run added and that have not started yet."""
         return self._store.state.ours
 
     @property
@@ -50,7 +50,7 @@ class TableState:
             for entry in table.entries
             if entry.id in before and (entry.may_be or before[entry.id] not in desired)
         }
-        known.update((number, name) for name, number in self._ids.items() if name in desired)
+        known.update((member_id, name) for name, member_id in self._ids.items() if name in desired)
         if known != before:
             self._store.update(lambda state: setattr(state, "known", known))
 
@@ -89,10 +89,10 @@ class TableState:
         if not intent or self._is_overridden or is_settled(intent.asked_id or intent.asked):
             return None
         return (
-            f"the {intent.verb} of {intent.node}, for which {intent.asked} was asked at "
-            f"{utc(self._store.clock().wall_at(intent.at))}, may still be carried out: nothing else is changed until "
-            f"{intent.asked} answers or is known to be dead. If you know what became of it, run the module membership "
-            "once with memory_settle: true"
+            f"the {intent.verb} of {intent.node}, sent to {intent.asked} at "
+            f"{utc(self._store.clock().wall_at(intent.at))}, may still take effect. No other change is made until "
+            f"{intent.asked} responds or is known to be dead. If you have checked the outcome yourself, run the "
+            "module membership once with memory_settle: true"
         )
 
     def resolve_intent(self, is_settled: IsSettled, table: Optional[MemberTable]) -> None:

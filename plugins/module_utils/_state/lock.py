@@ -20,7 +20,7 @@ _MAX_BYTES = 4096
 
 
 class ClusterLock:
-    """A file lock that ends with its process. The file names the holder.
+    """A file lock that is released when its process exits. The file identifies the holder.
 
     ``was_contended``: whether another run held the lock between :meth:`mark` and :meth:`acquire`, and so may have
     changed the cluster.
@@ -64,10 +64,10 @@ class ClusterLock:
                 if self._file is None:
                     os.close(file)
         except OSError as error:
-            raise StateError(f"memory: {self._path}: {error.strerror}") from error
+            raise StateError(f"lock file {self._path} (option memory) cannot be opened: {error.strerror}") from error
         self.was_contended = self._marked != _last_acquired(self._path)
         holder = json.dumps([os.getpid(), socket.gethostname(), self._began]).encode()
-        with contextlib.suppress(OSError):  # on a full disk the lock is still ours
+        with contextlib.suppress(OSError):  # the lock is held even if a full disk prevents this write
             os.pwrite(file, holder, 0)
             os.ftruncate(file, len(holder))
         return None
@@ -104,6 +104,6 @@ def _last_acquired(path: str) -> int:
 def _describe_holder(holder: bytes) -> str:
     try:
         pid, host, began = json.loads(holder)
-        return f"process {int(pid)} on {host}, which began at {began}"
+        return f"process {int(pid)} on {host} (started at {began})"
     except (ValueError, TypeError):
         return "another process"

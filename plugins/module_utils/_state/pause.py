@@ -24,14 +24,14 @@ class PauseSwitch:
         return self._store.state.pause is not None
 
     def reason(self, reread: bool = False) -> Optional[str]:
-        """Return why nothing may be changed, or None. Without ``reread``, this is as of the last update."""
+        """Return the pause message if the topology is paused. ``reread`` reads the state file again first."""
         stored = self._store.peek() if reread else None
         if stored:
             self._store.state.pause = stored.pause
         last = max(filter(None, (self._configured, self._store.state.pause)), default=None)
         if not last or last.until <= self._store.clock().wall:
             return None
-        return f"nothing is changed before {utc(last.until)} ({', '.join(filter(None, (last.why, last.by)))})"
+        return f"no changes are made until {utc(last.until)} ({', '.join(filter(None, (last.why, last.by)))})"
 
     def set(self, pause: Optional[Pause]) -> None:
         """Store a pause, or end the stored pause with None.
@@ -41,4 +41,7 @@ class PauseSwitch:
         if self._store.file:
             self._store.update(lambda state: setattr(state, "pause", pause), synced=True)
         if not self._store.file:
-            raise StateError(self._store.file_problem or "memory: this topology has none")
+            raise StateError(
+                self._store.file_problem
+                or "this topology has no state directory to store a pause in. Give it a name, or set the option memory"
+            )

@@ -48,7 +48,7 @@ def _private(path: str, flags: int) -> int:
 
 
 def _sync_folder(folder: str) -> None:
-    """A new name is on the disk once its folder is."""
+    """Flush a directory, which makes a rename in it durable."""
     file = os.open(folder, os.O_RDONLY)
     try:
         os.fsync(file)
@@ -59,7 +59,7 @@ def _sync_folder(folder: str) -> None:
 def try_to_lock(file: int, shared: bool = False) -> bool:
     """Lock the file without waiting. Return False if another process holds the lock.
 
-    :raises StateError: there are no locks in this folder.
+    :raises StateError: the file system does not support locks.
     """
     try:
         fcntl.flock(file, (fcntl.LOCK_SH if shared else fcntl.LOCK_EX) | fcntl.LOCK_NB)
@@ -67,8 +67,8 @@ def try_to_lock(file: int, shared: bool = False) -> bool:
         if error.errno in _HELD:
             return False
         raise StateError(
-            f"memory: files in that folder cannot be locked ({error.strerror}), as in some network file systems: name "
-            "a folder on a disk of this host"
+            f"the state directory (option memory) does not support file locks ({error.strerror}), which is common on "
+            "network file systems. Use a directory on a local disk"
         ) from error
     return True
 
@@ -77,14 +77,16 @@ def try_to_lock(file: int, shared: bool = False) -> bool:
 def locked_briefly(path: str) -> Iterator[None]:
     """Hold the lock for as long as it takes to read and write a file.
 
-    :raises StateError: another process has held it for too long, or there are no locks.
+    :raises StateError: another process holds the lock for too long, or the file system does not support locks.
     """
     file = open_private(path)
     try:
         end = time.monotonic() + _LOCK_TIMEOUT
         while not try_to_lock(file):
             if time.monotonic() > end:
-                raise StateError(f"memory: another process has held {path} for {_LOCK_TIMEOUT:g} s")
+                raise StateError(
+                    f"another process has held the lock file {path} (option memory) for {_LOCK_TIMEOUT:g} s"
+                )
             time.sleep(_RETRY_INTERVAL)
         yield
     finally:

@@ -35,11 +35,11 @@ class Replay:
         """Raise the error on any further access, because the next step of the run has to be made first."""
         self._end = error
 
-    def once(self, learn: Callable[[], T]) -> T:
+    def once(self, access_once: Callable[[], T]) -> T:
         if self._end:
             raise self._end
         if self._next == len(self.learned):
-            self.learned.append(learn())
+            self.learned.append(access_once())
         self._next += 1
         return cast(T, self.learned[self._next - 1])
 
@@ -87,7 +87,7 @@ class _ReplayedFile(StateFile):
         self._replay.once(lambda: self._file.write_history(write))
 
     def _once(self, access: Callable[[], Optional[State]], now: Moment) -> Optional[State]:
-        def learn() -> dict[str, Any]:
+        def access_once() -> dict[str, Any]:
             self._warnings.clear()
             try:
                 state = access()
@@ -95,9 +95,9 @@ class _ReplayedFile(StateFile):
                 return {"problem": str(error), "warnings": [*self._warnings]}
             return {"state": encoded(state, now).decode() if state else None, "warnings": [*self._warnings]}
 
-        known = self._replay.once(learn)
-        for text in known["warnings"]:
+        result = self._replay.once(access_once)
+        for text in result["warnings"]:
             self._warn(text)
-        if "problem" in known:
-            raise StateError(known["problem"])
-        return decoded(known["state"].encode(), now) if known["state"] else None
+        if "problem" in result:
+            raise StateError(result["problem"])
+        return decoded(result["state"].encode(), now) if result["state"] else None

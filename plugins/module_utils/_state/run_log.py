@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What earlier runs did: their last verdict, the nodes that left, and ``changes.jsonl`` with one line per change."""
+"""The history of earlier runs: the last verdict, the nodes that left, and one line per change in ``changes.jsonl``."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from .schema import LastVerdict, State
 from .store import StateStore
 
 _NAME = "changes.jsonl"
-_LARGEST = 256 * 1024
-"""Bytes above which the older half goes."""
-_DAYS = 30
-_SHOWN = 20
-_CHANGES = ("joined", "added", "left", "came_back")
+_MAX_BYTES = 256 * 1024
+"""When the file exceeds this size, its older half is dropped."""
+_RETENTION_DAYS = 30
+_MAX_SHOWN = 20
+_CHANGE_EVENTS = ("joined", "added", "left", "came_back")
 """The events that are changes, as opposed to failures and refusals."""
 
 
@@ -46,19 +46,19 @@ class RunLog:
         return {name: utc(now.wall_at(at)) for name, at in self._store.state.left.items() if name in names}
 
     def changes(self) -> list[Change]:
-        """Return the newest changes of the last _DAYS days. Damaged lines are skipped."""
+        """Return the newest changes of the last _RETENTION_DAYS days, skipping damaged lines."""
         if not self._store.file:
             return []
         try:
             with open(os.path.join(self._store.file.folder, _NAME), "rb") as file:
-                return list(_read(file.read(2 * _LARGEST).splitlines()))[-_SHOWN:]
+                return list(_read(file.read(2 * _MAX_BYTES).splitlines()))[-_MAX_SHOWN:]
         except OSError:
             return []
 
     def record_run(self, verdict: Optional[str], members: Sequence[str], events: Sequence[RunEvent]) -> None:
         """Record the end of a run that was allowed to change the cluster."""
         now = self._store.clock()
-        made = [event for event in events if event["event"] in _CHANGES]
+        made = [event for event in events if event["event"] in _CHANGE_EVENTS]
 
         def change(state: State) -> None:
             state.ran = now.seconds
@@ -75,7 +75,7 @@ class RunLog:
 
 
 def _read(lines: Sequence[bytes]) -> Iterator[Change]:
-    oldest = iso_time(time.time() - _DAYS * 86400)
+    oldest = iso_time(time.time() - _RETENTION_DAYS * 86400)
     for line in lines:
         try:
             change = json.loads(line)
@@ -97,7 +97,7 @@ def _append(folder: str, events: Sequence[RunEvent]) -> None:
     file = open_private(path)
     try:
         size = os.fstat(file).st_size
-        if size <= _LARGEST:
+        if size <= _MAX_BYTES:
             os.pwrite(file, lines, size)
             return
         newer_half = os.pread(file, size, size // 2).partition(b"\n")[2]

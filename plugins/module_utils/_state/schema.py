@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state of a topology, and its form in the state file (pure).
+"""The state of a topology, and its encoding in the state file (pure).
 
-The file is a JSON object. ``saved`` is the moment at which it was written; all other times are seconds before it, so
-that no clock has to be trusted. A file of a newer ``version`` is not read.
+The file is a JSON object. ``saved`` is the moment at which it was written. Other times are stored as seconds before
+that moment, so they do not depend on a correct wall clock. A file with a newer ``version`` is rejected.
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ from .._planner.absence import Listed, Looks, Missing, Return
 from .clock import Moment
 
 VERSION = 1
-_KEPT = 7 * 86400.0
-"""Seconds for which a node that left is remembered."""
-_LARGEST = 1e14
-"""No time that was written is larger, and the system can put sums of such times in words."""
+_DEPARTURE_RETENTION = 7 * 86400.0
+"""Seconds for which the departure of a node stays in the state file."""
+_MAX_NUMBER = 1e14
+"""The limit for numbers in the file. Valid times are smaller, and sums of such times can still be formatted."""
 
 
 class DamagedError(ValueError):
-    """The file does not hold what was written."""
+    """The state file is corrupt."""
 
 
 class NewerError(ValueError):
@@ -33,7 +33,7 @@ class NewerError(ValueError):
 
 
 class Pause(NamedTuple):
-    """Nothing is changed before ``until``, in seconds since 1970."""
+    """A pause that lasts until the Unix time ``until``, with its reason and its author."""
 
     until: float
     why: str = ""
@@ -41,8 +41,11 @@ class Pause(NamedTuple):
 
 
 class Intent(NamedTuple):
-    """A change of a member table that was begun: ``verb``, the node and its address, and ``asked``, the member that was
-    asked for it ``at`` that time, with its id."""
+    """A change to a member table that was started and may still take effect.
+
+    ``node`` and ``address`` identify the subject of the change. ``asked`` and ``asked_id`` identify the member that
+    received the request, at the time ``at``.
+    """
 
     verb: str
     node: str
@@ -53,7 +56,7 @@ class Intent(NamedTuple):
 
 
 class Unlisted(NamedTuple):
-    """A node that so many ``looks`` in a row have lacked, for ``seconds`` that count."""
+    """How many consecutive polls (``looks``) have omitted a node, and the seconds counted towards its absence."""
 
     looks: int = 0
     seconds: float = 0.0
@@ -68,15 +71,22 @@ class LastVerdict(NamedTuple):
 
 @dataclass
 class State:
-    """Times are seconds on a clock that only goes forward, those of ``pause`` excepted.
+    """Everything that is stored about a topology between runs. Times are monotonic seconds, except in ``pause``.
 
-    ``topology``: its name. ``longest``: see :class:`Caches`. ``nodes``: those that the topology claims, with their
-    addresses. ``unlisted``: those of them that looks have lacked since. ``members``: all that the last run saw in the
-    cluster. ``pruned``: when each node was last told to leave. ``left``: the nodes that left and that no discovery has
-    listed since, and when. ``changed``: when a run last changed something. ``intent``: the last change of a member
-    table, if it may be carried out later. ``ours``: the ids of the members of a table that runs have added and that
-    have not started since. ``known``: from the ids of its members to their names in the source. ``ran``: when there
-    last was a run, whatever came of it. ``began``: when there was the first one; None if an earlier version had it.
+    ``topology``: the topology's name.
+    ``looks``: the history of polls.
+    ``longest``: the answer with the longest TTL for each query; see :class:`Caches`.
+    ``nodes``: the nodes that the topology claims, with their addresses.
+    ``unlisted``: the claimed nodes that recent polls have omitted.
+    ``members``: the members that the last run observed.
+    ``pruned``: when each node was last pruned.
+    ``left``: when each node left the cluster, if no discovery has listed it since.
+    ``changed``: when a run last changed the cluster.
+    ``intent``: the last change to a member table, if it may still take effect.
+    ``ours``: the IDs of the members that a run added and that have not started yet.
+    ``known``: maps member IDs to their names in the source.
+    ``ran``: the time of the last run, whatever its outcome.
+    ``began``: the time of the first run, or None if an older version of the collection created the file.
     """
 
     topology: str = ""
@@ -97,12 +107,12 @@ class State:
     began: Optional[float] = None
 
     def forget_looks(self) -> None:
-        """Count absences anew. That the source answers with samples stays known."""
+        """Reset all absence counts, but keep the finding that the source returns samples."""
         self.looks = Looks(sampled_until=self.looks.sampled_until, proof=self.looks.proof)
         self.unlisted = {}
 
     def catch_up(self, own: State) -> None:
-        """Add what a run has done and seen since it could last write. Absences count anew."""
+        """Merge in the state that a run could not write earlier, and reset the absence counts."""
         self.forget_looks()
         self.nodes = {**self.nodes, **own.nodes}
         self.pruned = {name: max(at, self.pruned.get(name, at)) for name, at in {**self.pruned, **own.pruned}.items()}
@@ -113,17 +123,17 @@ class State:
 
 
 def encoded(state: State, now: Moment) -> bytes:
-    """The content of the file."""
+    """Serialise the state for the state file."""
 
     def ago(at: float) -> float:
         return round(now.seconds - at, 3)
 
-    def told(answers: Iterable[Answered]) -> list[list[Any]]:
+    def encode_answers(answers: Iterable[Answered]) -> list[list[Any]]:
         return [[one.question, one.server, ago(one.asked), one.ttl] for one in answers]
 
     looks = state.looks
-    everyone = frozenset().union(*(listed.names for listed in looks.lists))
-    numbers = {name: number for number, name in enumerate(sorted(everyone))}
+    all_names = frozenset().union(*(listed.names for listed in looks.lists))
+    numbers = {name: number for number, name in enumerate(sorted(all_names))}
     content = {
         "version": VERSION,
         "topology": state.topology,
@@ -131,21 +141,21 @@ def encoded(state: State, now: Moment) -> bytes:
         "looks": {
             "counted": round(looks.counted, 3),
             "last": None if looks.last is None else ago(looks.last),
-            "answers": told(looks.answers),
+            "answers": encode_answers(looks.answers),
             "missing": {name: [off.counted_from, ago(off.since), off.ran] for name, off in looks.missing.items()},
             "nodes": list(numbers),
             "without": [
-                [ago(listed.at), sorted(numbers[name] for name in everyone - listed.names)] for listed in looks.lists
+                [ago(listed.at), sorted(numbers[name] for name in all_names - listed.names)] for listed in looks.lists
             ],
             "returns": [[one.name, ago(one.since), ago(one.back)] for one in looks.returns],
             "sampled_until": None if looks.sampled_until is None else ago(looks.sampled_until),
             "proof": looks.proof,
         },
-        "longest": told(state.longest.values()),
+        "longest": encode_answers(state.longest.values()),
         "nodes": state.nodes,
         "members": state.members,
         "pruned": {name: ago(at) for name, at in state.pruned.items()},
-        "left": {name: ago(at) for name, at in state.left.items() if ago(at) < _KEPT},
+        "left": {name: ago(at) for name, at in state.left.items() if ago(at) < _DEPARTURE_RETENTION},
         "verdict": [state.verdict.word, ago(state.verdict.at)] if state.verdict else None,
         "pause": list(state.pause) if state.pause else None,
         "changed": None if state.changed is None else ago(state.changed),
@@ -160,29 +170,30 @@ def encoded(state: State, now: Moment) -> bytes:
 
 
 def decoded(content: bytes, now: Moment) -> State:
-    """
-    :raises DamagedError: it is not what :func:`encoded` wrote.
-    :raises NewerError: a newer version wrote it.
+    """Parse the content of a state file.
+
+    :raises DamagedError: the content is corrupt.
+    :raises NewerError: a newer version of the collection wrote the file.
     """
     try:
         found = json.loads(content)
-        version = _number(found["version"])
+        version = _decode_number(found["version"])
     except (ValueError, TypeError, KeyError, RecursionError) as error:
         raise DamagedError(str(error)) from error
     if version > VERSION:
         raise NewerError(f"version {version:g}")
     try:
-        return _state(found, now)
+        return _decode_state(found, now)
     except (ValueError, TypeError, KeyError, IndexError, AttributeError, OverflowError) as error:
         raise DamagedError(str(error)) from error
 
 
-def _state(found: Mapping[str, Any], now: Moment) -> State:
+def _decode_state(found: Mapping[str, Any], now: Moment) -> State:
     saved = found["saved"]
-    passed = now.since(Moment(str(saved["boot"]), _number(saved["monotonic"]), _number(saved["time"])))
+    passed = now.since(Moment(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"])))
 
     def at(ago: Any) -> float:
-        return now.seconds - passed - _number(ago)
+        return now.seconds - passed - _decode_number(ago)
 
     def times(entries: Mapping[str, Any]) -> dict[str, float]:
         return {str(name): at(ago) for name, ago in entries.items()}
@@ -193,55 +204,58 @@ def _state(found: Mapping[str, Any], now: Moment) -> State:
     began = found.get("began")
     return State(
         str(found["topology"]),
-        _looks(found["looks"], at),
-        {one.question: one for one in _answers(longest, at)},
+        _decode_polls(found["looks"], at),
+        {one.question: one for one in _decode_answers(longest, at)},
         {str(name): None if address is None else str(address) for name, address in found["nodes"].items()},
         [str(name) for name in found["members"]],
         times(found["pruned"]),
         times(found["left"]),
         LastVerdict(str(verdict[0]), at(verdict[1])) if verdict else None,
-        Pause(_number(pause[0]), str(pause[1]), str(pause[2])) if pause else None,
+        Pause(_decode_number(pause[0]), str(pause[1]), str(pause[2])) if pause else None,
         None if changed is None else at(changed),
-        _intent(intent, at) if intent else None,
+        _decode_intent(intent, at) if intent else None,
         frozenset(str(number) for number in found.get("ours", ())),
         {str(number): str(name) for number, name in found.get("known", {}).items()},
         None if ran is None else at(ran),
-        {str(name): Unlisted(int(looks), _number(off)) for name, (looks, off) in found.get("unlisted", {}).items()},
+        {
+            str(name): Unlisted(int(looks), _decode_number(off))
+            for name, (looks, off) in found.get("unlisted", {}).items()
+        },
         None if began is None else at(began),
     )
 
 
-def _intent(found: Sequence[Any], at: Callable[[Any], float]) -> Intent:
-    verb, node, asked, ago, asked_id, address = found if len(found) > 4 else (*found, "", "")  # as earlier versions
+def _decode_intent(found: Sequence[Any], at: Callable[[Any], float]) -> Intent:
+    verb, node, asked, ago, asked_id, address = (
+        found if len(found) > 4 else (*found, "", "")
+    )  # older versions wrote 4 fields
     return Intent(str(verb), str(node), str(asked), at(ago), str(asked_id), str(address))
 
 
-def _number(value: Any) -> float:
-    """
-    :raises ValueError: it is none, or cannot be reckoned with.
-    """
-    if isinstance(value, bool) or not isinstance(value, (int, float)) or not abs(value) <= _LARGEST:
+def _decode_number(value: Any) -> float:
+    """Return the value as a float, or raise ValueError if it is not a number or is out of range."""
+    if isinstance(value, bool) or not isinstance(value, (int, float)) or not abs(value) <= _MAX_NUMBER:
         raise ValueError(f"{value!r} is not a number")
     return float(value)
 
 
-def _answers(found: Iterable[Any], at: Callable[[Any], float]) -> list[Answered]:
-    return [Answered(str(query), str(server), at(ago), _number(ttl)) for query, server, ago, ttl in found]
+def _decode_answers(found: Iterable[Any], at: Callable[[Any], float]) -> list[Answered]:
+    return [Answered(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in found]
 
 
-def _looks(found: Mapping[str, Any], at: Callable[[Any], float]) -> Looks:
-    everyone = [str(name) for name in found["nodes"]]
+def _decode_polls(found: Mapping[str, Any], at: Callable[[Any], float]) -> Looks:
+    all_names = [str(name) for name in found["nodes"]]
 
     def without(indexes: Any) -> frozenset[str]:
-        lacking = {everyone[index] for index in indexes}
-        return frozenset(name for name in everyone if name not in lacking)
+        lacking = {all_names[index] for index in indexes}
+        return frozenset(name for name in all_names if name not in lacking)
 
     return Looks(
-        _number(found["counted"]),
+        _decode_number(found["counted"]),
         None if found["last"] is None else at(found["last"]),
-        _answers(found["answers"], at),
+        _decode_answers(found["answers"], at),
         {
-            str(name): Missing(_number(counted_from), at(since), None if ran is None else bool(ran))
+            str(name): Missing(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
             for name, (counted_from, since, ran) in found["missing"].items()
         },
         [Listed(at(ago), without(indexes)) for ago, indexes in found["without"]],

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state file of a topology, and the store that keeps its state in the process while the file is unusable."""
+"""The state file of a topology, and the store that keeps the state in memory while the file is unusable."""
 
 from __future__ import annotations
 
@@ -15,22 +15,24 @@ from .private_files import locked_briefly, replace_file
 from .schema import DamagedError, NewerError, State, decoded, encoded
 
 _NAME = "state.json"
-_LARGEST = 64 * 1024 * 1024
-_UNWRITTEN = "until it can be used again, other runs know nothing of what this one does, and absences count anew"
-_BEHIND = 0
-"""The mtime that marks a file as lacking what a later run saw. It can be set even on a full disk."""
+_MAX_BYTES = 64 * 1024 * 1024
+_UNUSABLE_CONSEQUENCE = (
+    "Until this is fixed, other runs do not see what this run does, and absence counts restart from zero"
+)
+_OUTDATED_MTIME = 0
+"""The mtime that marks a state file as outdated after a failed write. It can be set even on a full disk."""
 
 
 def read_state(folder: str) -> bytes:
     """Return the content of a topology's state file, or raise OSError."""
     with open(os.path.join(folder, _NAME), "rb") as file:
-        return file.read(_LARGEST)
+        return file.read(_MAX_BYTES)
 
 
 def was_written_within(seconds: float, folder: str, now: Moment) -> bool:
     """Return True if a run wrote the state file, or tried to, within these seconds. The content is not read."""
     try:
-        # Use ctime, because mtime is _BEHIND if a run could not write the file.
+        # Use ctime, because a failed write sets mtime to _OUTDATED_MTIME.
         return now.wall - os.stat(os.path.join(folder, _NAME)).st_ctime < seconds
     except OSError:
         return False
@@ -48,27 +50,31 @@ class StateFile:
     def read(self, now: Moment) -> Optional[State]:
         """Return the stored state, or None if the file is missing or damaged.
 
-        :raises StateError: it cannot be used.
+        :raises StateError: the file is unreadable or was written by a newer version.
         """
         try:
-            is_behind = os.stat(self._path).st_mtime == _BEHIND
+            is_outdated = os.stat(self._path).st_mtime == _OUTDATED_MTIME
             content = read_state(self.folder)
         except (FileNotFoundError, NotADirectoryError):
             return None
         except OSError as error:
-            raise StateError(f"memory: {self._path} cannot be read: {error.strerror}") from error
+            raise StateError(f"state file {self._path} (option memory) cannot be read: {error.strerror}") from error
         if not content:
             return None
         try:
             state = decoded(content, now)
         except DamagedError:
-            self._warn(f"memory: {self._path} is damaged, so what was remembered is lost, and absences count anew")
+            self._warn(
+                f"state file {self._path} (option memory) is damaged. Its content is discarded, and absence counts "
+                "restart from zero"
+            )
             return None
         except NewerError as error:
             raise StateError(
-                f"memory: {self._path} is of a newer selfheal.cluster ({error}): update this one or name another folder"
+                f"state file {self._path} (option memory) was written by a newer selfheal.cluster ({error}). Update "
+                "the collection, or use another directory"
             ) from error
-        if is_behind:
+        if is_outdated:
             state.forget_looks()
         return state
 
@@ -76,7 +82,7 @@ class StateFile:
         """Read, change and write the state under a lock, and return the new state.
 
         :raises StateError: the file cannot be read or written. The old file stays, and later runs discard its
-            polls, because this run may have seen a node that they miss.
+            polls, because this run may have seen a node that those polls omitted.
         """
         prepare(self.folder)
         try:
@@ -86,11 +92,13 @@ class StateFile:
                 replace_file(self._path, encoded(state, now), synced)
             return state
         except StateError:
-            self._mark_as_behind()
+            self._mark_as_outdated()
             raise
         except OSError as error:
-            self._mark_as_behind()
-            raise StateError(f"memory: {self.folder} cannot be written to: {error.strerror}") from error
+            self._mark_as_outdated()
+            raise StateError(
+                f"state directory {self.folder} (option memory) cannot be written to: {error.strerror}"
+            ) from error
 
     def write_history(self, write: Callable[[str], None]) -> None:
         """Call ``write`` with the directory, under the lock. An error only warns: no decision needs the history."""
@@ -98,14 +106,14 @@ class StateFile:
             with self._locked():
                 write(self.folder)
         except OSError as error:
-            self._warn(f"memory: the history in {self.folder} cannot be written: {error.strerror}")
+            self._warn(f"the change history in {self.folder} (option memory) cannot be written: {error.strerror}")
 
     def _locked(self) -> ContextManager[None]:
         return locked_briefly(os.path.join(self.folder, "state.lock"))
 
-    def _mark_as_behind(self) -> None:
+    def _mark_as_outdated(self) -> None:
         with contextlib.suppress(OSError):
-            os.utime(self._path, (_BEHIND, _BEHIND))
+            os.utime(self._path, (_OUTDATED_MTIME, _OUTDATED_MTIME))
 
 
 class StateStore:
@@ -161,11 +169,11 @@ class StateStore:
 
     def _continue_without_file(self, error: StateError) -> None:
         """Continue with the content of the file, if it is at least readable, and with what was not written yet."""
-        self._warn(f"{error}; {_UNWRITTEN}")
+        self._warn(f"{error}. {_UNUSABLE_CONSEQUENCE}")
         self.file, self.file_problem = None, str(error)
         stored = self.peek()
         if not self._has_unwritten:
-            # Polls that no later run can correct must not be trusted.
+            # Discard the polls: while the file is unusable, no run can record that a node is listed again.
             self.state = stored or self.state
             self.state.forget_looks()
         elif stored:

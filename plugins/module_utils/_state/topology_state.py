@@ -21,7 +21,7 @@ from .prune_budget import PruneBudget
 from .run_log import RunLog
 from .store import StateFile, StateStore
 
-_NO_STATE = "this run knows nothing of earlier ones, and later ones nothing of it: max_prune counts over it alone"
+_NO_STATE = "This run shares no state with earlier or later runs, so policy.max_prune counts only its own prunes"
 
 log = logging.getLogger(__name__)
 
@@ -95,6 +95,6 @@ def open_state(
         state = TopologyState(topology, folder_of(given, topology), lock_timeout, backend)
     except StateError as error:
         state = TopologyState(topology, backend=backend)
-        state.warn(f"{error}; {_NO_STATE}")
+        state.warn(f"{error}. {_NO_STATE}")
     log.debug("state directory is %s", state.folder or "not used")
     return state
