@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a source whose content changes to real nodes, by the playbook and its inventory file."""
+"""End to end: the converge playbook makes real nodes follow a changing source."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ QUERY = "app.example.test"
 
 
 class Cluster:
-    """The inventory file of one topology, the playbook on it, and what that did to the nodes."""
+    """Runs the converge playbook for one topology and checks its effect on the nodes."""
 
     def __init__(
         self,
@@ -58,8 +58,10 @@ class Cluster:
         }
         self._file.write_text(yaml.safe_dump(content))
 
-    def converges(self, to: list[Beam], *, changed: bool = True, pruned: list[Beam] | None = None) -> dict[str, Any]:
-        """The run succeeds, and nobody loses a link to somebody who was not meant to go."""
+    def assert_converges(
+        self, to: list[Beam], *, changed: bool = True, pruned: list[Beam] | None = None
+    ) -> dict[str, Any]:
+        """Assert that a run succeeds and that only links to the pruned nodes are lost."""
         pruned = pruned or []
         forget(self._nodes)
         result = dict(self._ansible.playbook(CONVERGE, "-i", str(self._file)).ok().of("chat", MEMBERSHIP))
@@ -70,8 +72,8 @@ class Cluster:
         assert all(not node.peers() for node in self._nodes if node not in to)
         return result
 
-    def fails(self, members: list[Beam], reason: str) -> None:
-        """The task fails for this reason, and not one link is lost."""
+    def assert_fails(self, members: list[Beam], reason: str) -> None:
+        """Assert that a run fails for this reason and that no link is lost."""
         forget(self._nodes)
         run = self._ansible.playbook(CONVERGE, "-i", str(self._file))
         result = run.of("chat", MEMBERSHIP)
@@ -84,35 +86,33 @@ class Cluster:
 
 
 @pytest.mark.long
-def test_the_mesh_follows_a_zone_and_survives_its_nameserver(ansible: Ansible, tmp_path: Path) -> None:
+def test_mesh_follows_a_dns_zone_and_survives_nameserver_failures(ansible: Ansible, tmp_path: Path) -> None:
     with beams(4) as nodes, nameserver() as zone:
         retired, *staying, newcomer = nodes
         cluster = Cluster(ansible, tmp_path, nodes, "dns", query=QUERY, timeout=5, **zone.config)
 
         zone.set_addresses(QUERY, [node.address for node in nodes[:3]])
-        assert len(cluster.converges(to=nodes[:3])["connected"]) == 2
+        assert len(cluster.assert_converges(to=nodes[:3])["connected"]) == 2
         members = [*staying, newcomer]
         zone.set_addresses(QUERY, [node.address for node in members])
-        result = cluster.converges(to=members, pruned=[retired])
+        result = cluster.assert_converges(to=members, pruned=[retired])
         assert [action["node"] for action in result["connected"]] == [newcomer.name]
 
         zone.remove(QUERY)
-        cluster.fails(members, "NXDOMAIN")
+        cluster.assert_fails(members, "NXDOMAIN")
         with faulty_nameserver(rcode("SERVFAIL")) as broken:
             cluster.configure(**broken.config)
-            cluster.fails(members, "SERVFAIL")
+            cluster.assert_fails(members, "SERVFAIL")
         cluster.configure(**zone.config)
         zone.stop()
-        cluster.fails(members, zone.spec)
+        cluster.assert_fails(members, zone.spec)
 
         zone.start()
         zone.set_addresses(QUERY, [node.address for node in members])
-        cluster.converges(to=members, changed=False)
+        cluster.assert_converges(to=members, changed=False)
 
 
-def test_the_mesh_follows_pods_and_survives_the_loss_of_the_right_to_list_them(
-    ansible: Ansible, tmp_path: Path
-) -> None:
+def test_mesh_follows_pods_and_survives_losing_permission_to_list_them(ansible: Ansible, tmp_path: Path) -> None:
     with beams(4) as nodes, kube_api() as api:
         retired, *staying, newcomer = nodes
         token = tmp_path / "token"
@@ -134,9 +134,9 @@ def test_the_mesh_follows_pods_and_survives_the_loss_of_the_right_to_list_them(
         for number, node in enumerate(members):
             api.add_pod(f"chat-{number}", node.address, labels={"app": "chat"})
         api.add_pod("web-0", retired.address, labels={"app": "web"})
-        cluster.converges(to=members, pruned=[retired])
+        cluster.assert_converges(to=members, pruned=[retired])
 
         api.fail(403)
-        cluster.fails(members, "403")
+        cluster.assert_fails(members, "403")
         api.heal()
-        cluster.converges(to=members, changed=False)
+        cluster.assert_converges(to=members, changed=False)

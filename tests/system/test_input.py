@@ -25,7 +25,9 @@ def nodes() -> Iterator[list[Beam]]:
         yield running
 
 
-def test_file_as_people_write_it_runs_and_loses_no_member(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
+def test_loosely_written_inventory_file_works_and_loses_no_member(
+    ansible: Ansible, tmp_path: Path, nodes: list[Beam]
+) -> None:
     text = f"""plugin: selfheal.cluster.nodes
 x-driver: &driver
   port: {nodes[0].port}
@@ -60,7 +62,7 @@ topologies:
     assert 'content="60"' in (tmp_path / "page.html").read_text()
 
 
-def test_pause_as_a_date_and_as_a_duration(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
+def test_pause_accepts_a_date_or_a_duration(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
     file = write(tmp_path, f"""chat:
   strategy: static
   config: {{nodes: [{nodes[0].name}]}}
@@ -70,11 +72,11 @@ def test_pause_as_a_date_and_as_a_duration(ansible: Ansible, tmp_path: Path, nod
     assert "2127-01-24 00:00 UTC" in ansible.playbook("selfheal.cluster.status", "-i", str(file)).ok().text
     write(tmp_path, {"chat": static(nodes[0].name)}, file.name)
     pause = ("selfheal.cluster.pause", "-i", str(file), "-e")
-    assert "nothing is changed before" in ansible.playbook(*pause, "for=1h30m").ok().text
+    assert "no changes are made until" in ansible.playbook(*pause, "for=1h30m").ok().text
     assert "not paused" in ansible.playbook(*pause, "for=0s").ok().text
 
 
-def test_cookie_that_yaml_turned_into_a_number(ansible: Ansible, nodes: list[Beam]) -> None:
+def test_cookie_that_yaml_turned_into_a_number_is_rejected_with_advice(ansible: Ansible, nodes: list[Beam]) -> None:
     options = static(nodes[0].name, driver_config={"cookie": 0o1234567, "port": nodes[0].port})
     run = ansible.task("selfheal.cluster.membership_info", **options)
     assert run.code != 0
@@ -83,7 +85,7 @@ def test_cookie_that_yaml_turned_into_a_number(ansible: Ansible, nodes: list[Bea
 
 
 @pytest.mark.parametrize("cookie", ["1234567", "ends-in-a-blank "])
-def test_cookie_that_really_is_a_number_or_has_a_blank(cookie: str) -> None:
+def test_cookie_that_is_numeric_or_ends_in_a_space_is_accepted(cookie: str) -> None:
     with beams(1) as (node,):
         node.eval(f"erlang:set_cookie(node(), '{cookie}')")
         assert outcome(topology([node.name], node.port, driver_config={"cookie": cookie}))["verdict"] == "whole"

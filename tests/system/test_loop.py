@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A loop over real nodes: it heals what breaks on the way, and tells each event when it happens."""
+"""A loop on real nodes heals faults as they occur, and reports each event immediately."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from tests.harness.kubernetes.double import kube_api
 from tests.harness.waiting import wait_until
 
 LONG = 300
-"""Seconds that no test waits for."""
+"""A duration in seconds that no test waits out."""
 QUERY = "app.example.test"
 
 pytestmark = pytest.mark.long
@@ -57,7 +57,7 @@ def by_list(nodes: list[Beam], **options: Any) -> dict[str, Any]:
 
 
 class Events:
-    """Those in a file, each expected once."""
+    """Checks the events in an events file, each of which is expected exactly once."""
 
     def __init__(self, file: Path) -> None:
         self._file = file
@@ -67,8 +67,8 @@ class Events:
     def all(self) -> list[tuple[str, str | None]]:
         return [(event["event"], event["node"]) for event in events_in(self._file)]
 
-    def follow(self, *events: tuple[str, str | None]) -> None:
-        """The next ones are these, in any order."""
+    def expect(self, *events: tuple[str, str | None]) -> None:
+        """Wait for the next events, and assert that they are these, in any order."""
         known = len(self._expected)
         self._expected += sorted(events, key=str)
         wait_until(lambda: len(self.all) >= len(self._expected), 60, f"{events} after {self.all}")
@@ -80,41 +80,41 @@ def events(tmp_path: Path) -> Events:
     return Events(tmp_path / "events")
 
 
-def test_it_heals_what_breaks_on_the_way_over_the_same_connections(
+def test_loop_follows_source_changes_and_failures_over_the_same_connections(
     ansible: Ansible, tmp_path: Path, events: Events
 ) -> None:
     with beams(5) as nodes, nameserver({QUERY: [node.address for node in nodes[:4]]}) as server:
         *staying, gone, newcomer = nodes
         with run(ansible, by_dns(server, nodes, events_file=str(tmp_path / "events"))) as running:
-            events.follow(*(("joined", node.name) for node in nodes[1:4]))
+            events.expect(*(("joined", node.name) for node in nodes[1:4]))
             ours = staying[0].names("nodes(hidden)")
             server.set_addresses(QUERY, [node.address for node in nodes])
-            events.follow(("joined", newcomer.name))
+            events.expect(("joined", newcomer.name))
             server.set_addresses(QUERY, [node.address for node in (*staying, newcomer)])
-            events.follow(("left", gone.name))
+            events.expect(("left", gone.name))
             server.remove(QUERY)
-            events.follow(("round_failed", None))
+            events.expect(("round_failed", None))
             assert is_whole([*staying, newcomer])
             server.set_addresses(QUERY, [node.address for node in nodes])
-            events.follow(("joined", gone.name), ("recovered", None))
+            events.expect(("joined", gone.name), ("recovered", None))
             assert is_whole(nodes)
             assert lost([*staying, newcomer], but=[gone]) == {}
             assert staying[0].names("nodes(hidden)") == ours
-            told = f"round_failed: discovery failed, so nothing was changed: DNS query {QUERY} A"
-            assert running.shows(told), running.output
+            expected = f"round_failed: discovery failed, so nothing was changed: DNS query {QUERY} A"
+            assert running.shows(expected), running.output
             assert running.process.poll() is None
             os.kill(running.worker, signal.SIGTERM)
             output = running.ends()
             result = running.result
         assert is_whole(nodes)
     assert "topology 'chat': interrupted" in result["msg"]
-    of_the_loop = [(event["event"], event["node"]) for event in result["events"] if event["event"] not in HOW_IT_IS]
-    assert of_the_loop == events.all
+    in_result = [(event["event"], event["node"]) for event in result["events"] if event["event"] not in HOW_IT_IS]
+    assert in_result == events.all
     assert (result["changed"], result["converged"], result["status"]) == (True, True, "complete"), json.dumps(result)
     assert COOKIE not in output
 
 
-def test_a_member_that_dies_is_lost_and_back_once_it_answers(ansible: Ansible, tmp_path: Path, events: Events) -> None:
+def test_frozen_member_gives_lost_and_back_events(ansible: Ansible, tmp_path: Path, events: Events) -> None:
     with beams(3) as nodes:
         join(nodes)
         other = nodes[2]
@@ -122,19 +122,19 @@ def test_a_member_that_dies_is_lost_and_back_once_it_answers(ansible: Ansible, t
         with run(ansible, {**options, "driver_config": {**options["driver_config"], "timeout": 1}}) as running:
             assert running.shows("chat "), running.output
             assert running.shows(" started: until "), running.output
-            wait_until(lambda: other.names("nodes(hidden)") != frozenset(), 60, "the loop to see all")
+            wait_until(lambda: other.names("nodes(hidden)") != frozenset(), 60, "the loop to connect to all nodes")
             other.freeze()
-            assert running.shows(f"lost {other.name}: it no longer answers: "), running.output
-            assert running.shows("verdict_changed: not_whole, it was whole"), running.output
+            assert running.shows(f"lost {other.name}: the node stopped responding: "), running.output
+            assert running.shows("verdict_changed: not_whole (was whole)"), running.output
             other.thaw()
-            assert running.shows(f"back {other.name}: it answers again"), running.output
-            assert running.shows("verdict_changed: whole, it was not_whole"), running.output
+            assert running.shows(f"back {other.name}: the node is responding again"), running.output
+            assert running.shows("verdict_changed: whole (was not_whole)"), running.output
             os.kill(running.worker, signal.SIGTERM)
             assert " ended: interrupted; " in running.ends()
     assert {("lost", other.name), ("back", other.name)} <= set(events.all)
 
 
-def test_a_file_that_is_gone_for_a_moment_ends_nothing(ansible: Ansible, tmp_path: Path, events: Events) -> None:
+def test_temporarily_missing_ca_file_does_not_end_the_loop(ansible: Ansible, tmp_path: Path, events: Events) -> None:
     with kube_api() as api, beams(2) as nodes:
         api.add_slice("chat-1", [api.endpoint(node.address) for node in nodes])
         certificates, elsewhere = tmp_path / "ca.crt", tmp_path / "elsewhere"
@@ -142,35 +142,35 @@ def test_a_file_that_is_gone_for_a_moment_ends_nothing(ansible: Ansible, tmp_pat
         options = by_list(nodes, interval=0.5, duration=LONG, events_file=str(tmp_path / "events"))
         config = {"namespace": api.namespace, "node_basename": BASENAME, **api.auth, "ca_cert": str(certificates)}
         with run(ansible, {**options, "strategy": "kubernetes", "config": config}) as running:
-            events.follow(("joined", nodes[1].name))
+            events.expect(("joined", nodes[1].name))
             certificates.rename(elsewhere)
-            told = "round_failed: config.ca_cert: "
-            wait_until(lambda: running.shows(told), 60, f"{told!r} in {running.output}")
+            expected = "round_failed: config.ca_cert: "
+            wait_until(lambda: running.shows(expected), 60, f"{expected!r} in {running.output}")
             elsewhere.rename(certificates)
-            wait_until(lambda: events.all[-1] == ("recovered", None), 60, f"the end of it after {events.all}")
-            # Who was about to read it when it went away says so in other words
+            wait_until(lambda: events.all[-1] == ("recovered", None), 60, f"recovery after {events.all}")
+            # A run that was just reading the file fails with a different message, so there may be several events.
             assert set(events.all[1:-1]) == {("round_failed", None)}
             assert is_whole(nodes)
 
 
-def test_members_that_come_and_go_leave_nothing_behind(ansible: Ansible, tmp_path: Path, events: Events) -> None:
+def test_members_that_join_and_leave_do_not_leak_sockets(ansible: Ansible, tmp_path: Path, events: Events) -> None:
     with beams(3) as nodes, nameserver({QUERY: [node.address for node in nodes]}) as server:
         options = by_dns(server, nodes, events_file=str(tmp_path / "events"))
         with run(ansible, options) as running:
             *staying, other = nodes
-            events.follow(*(("joined", node.name) for node in nodes[1:]))
-            # A query of the nameserver may be among them: three that were left behind would still show
+            events.expect(*(("joined", node.name) for node in nodes[1:]))
+            # The count may include one DNS query, but three leaked sockets would still exceed it.
             before = sockets(running.worker)
             for _time in range(3):
                 server.set_addresses(QUERY, [node.address for node in staying])
-                events.follow(("left", other.name))
-                wait_until(lambda: other.names("nodes(hidden)") == frozenset(), 30, "the line to who left to close")
+                events.expect(("left", other.name))
+                wait_until(lambda: other.names("nodes(hidden)") == frozenset(), 30, "the old connection to close")
                 server.set_addresses(QUERY, [node.address for node in nodes])
-                events.follow(("joined", other.name))
+                events.expect(("joined", other.name))
             wait_until(lambda: sockets(running.worker) <= before, 30, f"no more than {before} sockets")
 
 
-def test_it_ends_on_time_and_changes_nothing_that_is_whole(ansible: Ansible) -> None:
+def test_loop_ends_after_its_duration_and_leaves_a_whole_cluster_unchanged(ansible: Ansible) -> None:
     with beams(3) as nodes:
         join(nodes)
         result = ansible.module(MEMBERSHIP, **by_list(nodes, duration=3, interval=0.5))
@@ -185,7 +185,7 @@ def test_it_ends_on_time_and_changes_nothing_that_is_whole(ansible: Ansible) -> 
         assert "none of the 3 desired nodes answered" in run_.output
 
 
-def test_in_check_mode_it_looks_once(ansible: Ansible) -> None:
+def test_check_mode_runs_once_instead_of_looping(ansible: Ansible) -> None:
     with beams(2) as nodes:
         run_ = ansible.task(MEMBERSHIP, "--check", **by_list(nodes, duration=LONG))
         assert not nodes[0].peers()
@@ -198,12 +198,12 @@ def test_in_check_mode_it_looks_once(ansible: Ansible) -> None:
         ({"duration": -1}, "duration: '-1' is not between 0 and 31622400 seconds"),
         ({"interval": "often"}, "interval: 'often' is not a duration"),
         ({"interval": "0"}, "interval: '0' is not between 0.1 and 86400 seconds"),
-        ({"interval": "ttl"}, "interval: 'ttl' is for records of DNS, and strategy 'static' has none: give seconds"),
+        ({"interval": "ttl"}, "interval: 'ttl' needs DNS records, which strategy 'static' does not use"),
         ({"watch": "maybe"}, "watch: 'maybe' is not 'auto', true or false"),
         ({"events_file": "/nowhere/at/all"}, "events_file: '/nowhere/at/all': No such file or directory"),
     ],
 )
-def test_what_cannot_be_is_said_before_anything_is_done(
+def test_invalid_loop_option_is_rejected_before_the_loop_starts(
     ansible: Ansible, options: dict[str, Any], problem: str
 ) -> None:
     options = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}, "duration": LONG, **options}
@@ -219,7 +219,7 @@ def test_what_cannot_be_is_said_before_anything_is_done(
         pytest.param(signal.SIGTERM, ["chat", "pay"], id="SIGTERM, both as modules", marks=pytest.mark.long),
     ],
 )
-def test_an_interrupted_playbook_ends_with_the_closing_line_the_table_and_the_page(
+def test_interrupted_playbook_still_prints_its_summary_and_writes_the_page(
     ansible: Ansible, tmp_path: Path, number: signal.Signals, packed: list[str]
 ) -> None:
     with beams(3) as nodes:
@@ -247,6 +247,6 @@ def test_an_interrupted_playbook_ends_with_the_closing_line_the_table_and_the_pa
     for name in topologies:
         assert f"{name} " in output
         assert re.search(rf"{name} [\d:]+ ended: interrupted; whole, 3 of 3 nodes answer; ", output), output
-        assert f"  {name}: interrupted; what was done until then is in the result" in output
+        assert f"  {name}: the run was interrupted" in output
         assert f">{name}<" in page.read_text()
     assert "TOPOLOGY  VERDICT" in output

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A loop that is told by the API server of each change."""
+"""A loop that watches the Kubernetes API server for changes."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.waiting import wait_until
 
 LONG = 300
-"""Seconds that no test waits for: whatever happens sooner was told by the watch."""
+"""A duration in seconds that no test waits out. Anything that happens sooner was triggered by the watch."""
 
 pytestmark = pytest.mark.long
 
 
-class World:
+class Scenario:
     def __init__(self, api: KubeDouble, nodes: list[Beam], running: Run, file: Path) -> None:
         self.api = api
         self.nodes = nodes
@@ -40,8 +40,8 @@ class World:
     def slice_of(self, nodes: list[Beam]) -> list[dict[str, Any]]:
         return [self.api.endpoint(node.address, f"chat-{self.nodes.index(node)}") for node in nodes]
 
-    def heals(self, nodes: list[Beam]) -> float:
-        """Seconds from the change in the source to the whole mesh."""
+    def list_and_wait(self, nodes: list[Beam]) -> float:
+        """List these nodes in the source, and return the seconds until their mesh is whole."""
         before = time.monotonic()
         self.api.set_slice("chat-1", self.slice_of(nodes))
         wait_until(lambda: is_whole(nodes, steady=False), 60, f"the mesh of {len(nodes)} after {self.events}")
@@ -49,7 +49,7 @@ class World:
 
 
 @pytest.fixture
-def world(ansible: Ansible, tmp_path: Path) -> Iterator[World]:
+def scenario(ansible: Ansible, tmp_path: Path) -> Iterator[Scenario]:
     with ExitStack() as stack:
         api = stack.enter_context(kube_api())
         nodes = stack.enter_context(beams(4))
@@ -67,45 +67,47 @@ def world(ansible: Ansible, tmp_path: Path) -> Iterator[World]:
         first = [api.endpoint(node.address, f"chat-{number}") for number, node in enumerate(nodes[:3])]
         api.add_slice("chat-1", first, service="chat", labels={"app": "chat"})
         running = stack.enter_context(run(ansible, options))
-        found = World(api, nodes, running, tmp_path / "events")
+        found = Scenario(api, nodes, running, tmp_path / "events")
         wait_until(lambda: is_whole(nodes[:3]), 60, f"the first mesh, {found.events}")
         wait_until(lambda: api.watches == 1, 60, "the watch")
         yield found
         assert found.api.token not in running.output
 
 
-def test_a_change_is_followed_at_once(world: World) -> None:
-    *staying, other = world.nodes
+def test_source_change_triggers_a_run_immediately(scenario: Scenario) -> None:
+    *staying, other = scenario.nodes
     for _time in range(2):
-        world.heals(world.nodes)
-        wait_until(lambda: other.name in world.nodes[0].peers(), 30, "the newcomer")
-        world.heals(staying)
-        wait_until(lambda: not other.peers(), 30, "the one that is to go to leave")
+        scenario.list_and_wait(scenario.nodes)
+        wait_until(lambda: other.name in scenario.nodes[0].peers(), 30, "the newcomer")
+        scenario.list_and_wait(staying)
+        wait_until(lambda: not other.peers(), 30, "the unlisted node to leave")
     assert lost(staying, but=[other]) == {}
     joined, left = ("joined", other.name), ("left", other.name)
-    wait_until(lambda: [event[:2] for event in world.events][2:] == [joined, left] * 2, 30, f"events {world.events}")
+    wait_until(
+        lambda: [event[:2] for event in scenario.events][2:] == [joined, left] * 2, 30, f"events {scenario.events}"
+    )
 
 
-def test_what_changed_while_the_watch_was_lost_is_not_missed(world: World) -> None:
-    world.api.fail(403, watch=True)
-    world.api.break_off_watches()
+def test_change_during_a_watch_outage_is_not_missed(scenario: Scenario) -> None:
+    scenario.api.fail(403, watch=True)
+    scenario.api.break_off_watches()
     refused = "must allow the verb 'watch' on 'endpointslices'"
-    wait_until(lambda: any(refused in reason for _event, _node, reason in world.events), 60, "the refusal to be told")
-    world.api.set_slice("chat-1", world.slice_of(world.nodes))
-    assert not world.nodes[3].peers()
-    world.api.heal()
-    wait_until(lambda: is_whole(world.nodes), 60, "the mesh")
-    told = "watch endpointslices in namespace 'prod': works again"
-    wait_until(lambda: told in [event[2] for event in world.events], 60, "the end of the trouble to be told")
-    wait_until(lambda: ("joined", world.nodes[3].name) in [event[:2] for event in world.events], 60, "the event")
-    assert lost(world.nodes) == {}
+    wait_until(lambda: any(refused in reason for _event, _node, reason in scenario.events), 60, "the refusal event")
+    scenario.api.set_slice("chat-1", scenario.slice_of(scenario.nodes))
+    assert not scenario.nodes[3].peers()
+    scenario.api.heal()
+    wait_until(lambda: is_whole(scenario.nodes), 60, "the mesh")
+    expected = "watch endpointslices in namespace 'prod': works again"
+    wait_until(lambda: expected in [event[2] for event in scenario.events], 60, "the recovery event")
+    wait_until(lambda: ("joined", scenario.nodes[3].name) in [event[:2] for event in scenario.events], 60, "the event")
+    assert lost(scenario.nodes) == {}
 
 
-def test_a_list_that_fails_when_the_watch_tells_of_a_change_prunes_nobody(world: World) -> None:
-    world.api.fail(500, watch=False)
-    world.api.set_slice("chat-1", world.slice_of(world.nodes[:2]))
-    wait_until(lambda: any(event[0] == "round_failed" for event in world.events), 60, "the failure to be told")
-    assert is_whole(world.nodes[:3])
-    world.api.heal()
-    world.heals(world.nodes)
-    assert lost(world.nodes) == {}
+def test_failed_list_request_after_a_watch_event_prunes_nothing(scenario: Scenario) -> None:
+    scenario.api.fail(500, watch=False)
+    scenario.api.set_slice("chat-1", scenario.slice_of(scenario.nodes[:2]))
+    wait_until(lambda: any(event[0] == "round_failed" for event in scenario.events), 60, "the failure event")
+    assert is_whole(scenario.nodes[:3])
+    scenario.api.heal()
+    scenario.list_and_wait(scenario.nodes)
+    assert lost(scenario.nodes) == {}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs that know of one another, on real nodes: the module, and the playbook that pauses."""
+"""The state that runs share, on real nodes: the prune limit and the pause playbook."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.harness.erlang.beam import COOKIE, beams, join
 def test_runs_share_a_limit_and_a_pause(ansible: Ansible, tmp_path: Path) -> None:
     file = tmp_path / "app.cluster.yml"
 
-    def lists(count: int) -> None:
+    def write_inventory(count: int) -> None:
         config = {"nodes": [node.name for node in nodes[:count]]}
         driver_config = {"cookie": COOKIE, "port": nodes[0].port}
         policy = {"scope": ["app@*"], "max_prune": "1", "confirmation_interval": 0}
@@ -28,15 +28,15 @@ def test_runs_share_a_limit_and_a_pause(ansible: Ansible, tmp_path: Path) -> Non
 
     with beams(4) as nodes:
         join(nodes)
-        lists(3)
+        write_inventory(3)
         paused = run("pause", "-e", "for=2h", "-e", "why=upgrade")
         assert "(upgrade, " in paused
         assert "paused_until" in paused
-        assert "nothing is changed before" in run("converge")
+        assert "no changes are made until" in run("converge")
         assert len(nodes[0].peers()) == 3
 
         assert "not paused" in run("pause", "-e", "for=0")
         assert f"pruned {nodes[3].name}" in run("converge")
-        lists(2)
+        write_inventory(2)
         assert "max_prune" in run("converge")
         assert len(nodes[0].peers()) == 2

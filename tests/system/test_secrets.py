@@ -1,8 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cookie, the token of the Kubernetes API and the secret of the gossip show nowhere, whatever is run, and however
-it ends."""
+"""The cookie, the Kubernetes token and the gossip secret never appear in output, files or command lines."""
 
 from __future__ import annotations
 
@@ -28,13 +27,13 @@ NODES_INFO = "selfheal.cluster.nodes_info"
 MEMBERSHIP_INFO = "selfheal.cluster.membership_info"
 MEMBERSHIP = "selfheal.cluster.membership"
 ECHOING = "echoing"
-"""The namespace for which the API server answers with the token that it was sent."""
+"""The namespace for which the API server echoes the request's token in its error."""
 
 pytestmark = pytest.mark.long
 
 
-class World:
-    """Nodes, an API that lists them, and the user's own files, which are the only ones that may hold a secret."""
+class Scenario:
+    """Nodes, an API server that lists them, and the user's input files, which alone may contain secrets."""
 
     def __init__(self, directory: Path, nodes: list[Beam], api: KubeDouble, cookie: str) -> None:
         self.nodes = nodes
@@ -67,7 +66,7 @@ class World:
             ANSIBLE_INVENTORY_CACHE_PLUGIN="jsonfile",
             ANSIBLE_INVENTORY_CACHE_CONNECTION=str(self.home / "cache"),
         )
-        # Their command lines are looked at.
+        # Start real processes, because the tests inspect their command lines.
         self.ansible.forks = False
 
     def template(self, name: str) -> str:
@@ -90,7 +89,7 @@ class World:
         return {**self.source(**config), "driver_config": {"port": self.nodes[0].port, **(driver_config or cookie)}}
 
     def inventory(self, **topologies: Any) -> str:
-        """The path of a file; secrets are in it in the clear, as a user may write them."""
+        """Write an inventory file with plain-text secrets, as a user might, and return its path."""
         text = json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": topologies})
         for name, value in self._secrets.items():
             text = text.replace(self.template(name), value)
@@ -99,34 +98,34 @@ class World:
         return self._write("app.cluster.yml", text)
 
     def assert_hidden(self, *texts: str) -> None:
-        """No secret is in the texts, nor in any file that is left."""
+        """Assert that no secret appears in the texts or in any file that the run left behind."""
         left = {path: path.read_bytes() for path in self.home.rglob("*") if path.is_file()}
-        assert left, "there are the log and the results at least"
+        assert left, "at least the log and the results must exist"
         for name, needle in self._needles():
             assert not [text for text in texts if needle.decode() in text], f"the {name} was shown"
             assert not [path for path, content in left.items() if needle in content], f"the {name} was left behind"
 
     @contextmanager
     def watched_processes(self) -> Iterator[None]:
-        """No command line on this machine shows a secret meanwhile."""
+        """Assert that no command line on this machine contains a secret while the block runs."""
         over = threading.Event()
         seen: set[bytes] = set()
         shown: list[str] = []
 
-        def look() -> None:
+        def scan_processes() -> None:
             while not over.wait(0.01):
                 for command in set(_command_lines()) - seen:
                     seen.add(command)
                     shown.extend(f"the {name}: {command!r}" for name, needle in self._needles() if needle in command)
 
-        thread = threading.Thread(target=look)
+        thread = threading.Thread(target=scan_processes)
         thread.start()
         try:
             yield
         finally:
             over.set()
             thread.join()
-        assert any(b"ansible-playbook" in command for command in seen), "the run was seen at work"
+        assert any(b"ansible-playbook" in command for command in seen), "the scan must have seen the run"
         assert not shown
 
     def _needles(self) -> list[tuple[str, bytes]]:
@@ -147,36 +146,36 @@ class World:
 
 
 @pytest.fixture
-def world(tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
-    # With a short name: a socket that Ansible makes below it must not have a longer one than sockets may.
-    directory = tmp_path_factory.mktemp("world")
+def scenario(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scenario]:
+    # Keep the name short: Ansible creates a Unix socket below it, and socket paths have a length limit.
+    directory = tmp_path_factory.mktemp("secrets")
     cookie, token = (f"{kind}-{uuid.uuid4().hex}" for kind in ("cookie", "token"))
     with beams(2, cookie=cookie) as nodes, kube_api(token=token) as api:
         for number, node in enumerate(nodes):
             api.add_pod(f"chat-{number}", node.address)
         api.fail(403, f"you may not, with 'Authorization: Bearer {token}'", namespace=ECHOING)
-        yield World(directory, nodes, api, cookie)
+        yield Scenario(directory, nodes, api, cookie)
 
 
 @pytest.mark.parametrize("way", [pytest.param({}, id="in process"), pytest.param(PACKED, id="as modules")])
-def test_modules(world: World, way: dict[str, Any]) -> None:
-    static = {"strategy": "static", "config": {"nodes": [node.name for node in world.nodes]}}
-    port = world.nodes[0].port
-    cookie, other_cookie = world.template("cookie"), world.template("other_cookie")
+def test_modules_do_not_leak_secrets(scenario: Scenario, way: dict[str, Any]) -> None:
+    static = {"strategy": "static", "config": {"nodes": [node.name for node in scenario.nodes]}}
+    port = scenario.nodes[0].port
+    cookie, other_cookie = scenario.template("cookie"), scenario.template("other_cookie")
     good: list[dict[str, Any]] = [
-        {NODES_INFO: world.source()},
-        {MEMBERSHIP_INFO: world.topology(kubeconfig=world.path("kubeconfig"))},
-        {MEMBERSHIP: {**static, "driver_config": {"cookie_file": world.path("cookie"), "port": port}}},
-        {NODES_INFO: world.gossip("gossip_secret")},
+        {NODES_INFO: scenario.source()},
+        {MEMBERSHIP_INFO: scenario.topology(kubeconfig=scenario.path("kubeconfig"))},
+        {MEMBERSHIP: {**static, "driver_config": {"cookie_file": scenario.path("cookie"), "port": port}}},
+        {NODES_INFO: scenario.gossip("gossip_secret")},
     ]
     bad: list[dict[str, Any]] = [
-        {NODES_INFO: world.source(namespace=ECHOING, kubeconfig=world.path("kubeconfig"))},
-        {NODES_INFO: world.source(api_key=other_cookie)},
-        {MEMBERSHIP_INFO: {**static, "driver_config": {"cookie_file": world.path("other_cookie"), "port": port}}},
+        {NODES_INFO: scenario.source(namespace=ECHOING, kubeconfig=scenario.path("kubeconfig"))},
+        {NODES_INFO: scenario.source(api_key=other_cookie)},
+        {MEMBERSHIP_INFO: {**static, "driver_config": {"cookie_file": scenario.path("other_cookie"), "port": port}}},
         {MEMBERSHIP: {**static, "driver_config": {"cookie": other_cookie, "port": port}}},
         {MEMBERSHIP: {**static, "driver_config": {"cookie": cookie, "port": "abc"}}},
-        {NODES_INFO: world.gossip("other_gossip_secret")},
-        {NODES_INFO: world.gossip("gossip_secret", multicast_addr="10.0.0.1")},
+        {NODES_INFO: scenario.gossip("other_gossip_secret")},
+        {NODES_INFO: scenario.gossip("gossip_secret", multicast_addr="10.0.0.1")},
     ]
     tasks = [
         {**task, "register": f"result_{number}", "ignore_errors": number >= len(good)}
@@ -187,34 +186,37 @@ def test_modules(world: World, way: dict[str, Any]) -> None:
     play = {
         "hosts": "localhost",
         "gather_facts": False,
-        "vars": {"source": world.source(kubeconfig=world.path("kubeconfig"))},
+        "vars": {"source": scenario.source(kubeconfig=scenario.path("kubeconfig"))},
         "tasks": [*tasks, {"ansible.builtin.debug": {"msg": everything}}],
         **way,
     }
-    with world.watched_processes(), all_send(world.nodes, world.gossip_port, secret=world.gossip_secret):
-        run = world.ansible.playbook([play], "-vvvv", "--diff").ok()
-    assert is_whole(world.nodes)
+    with scenario.watched_processes(), all_send(scenario.nodes, scenario.gossip_port, secret=scenario.gossip_secret):
+        run = scenario.ansible.playbook([play], "-vvvv", "--diff").ok()
+    assert is_whole(scenario.nodes)
     assert len([line for line in run.results if "msg" in line["result"]]) == len(bad) + 1
-    world.assert_hidden(run.output)
+    scenario.assert_hidden(run.output)
 
 
-def test_the_playbook_and_the_inventory(world: World) -> None:
-    chat, broken = world.topology(), world.topology({"cookie": world.template("other_cookie")}, namespace=ECHOING)
-    heard, unheard = ({**chat, **world.gossip(secret)} for secret in ("gossip_secret", "other_gossip_secret"))
-    file = world.inventory(chat=chat, broken=broken, heard=heard, unheard=unheard)
-    with world.watched_processes(), all_send(world.nodes, world.gossip_port, secret=world.gossip_secret):
-        run = world.ansible.playbook("selfheal.cluster.converge", "-i", file, "-vvvv", "--diff")
+def test_playbook_and_inventory_do_not_leak_secrets(scenario: Scenario) -> None:
+    chat, broken = (
+        scenario.topology(),
+        scenario.topology({"cookie": scenario.template("other_cookie")}, namespace=ECHOING),
+    )
+    heard, unheard = ({**chat, **scenario.gossip(secret)} for secret in ("gossip_secret", "other_gossip_secret"))
+    file = scenario.inventory(chat=chat, broken=broken, heard=heard, unheard=unheard)
+    with scenario.watched_processes(), all_send(scenario.nodes, scenario.gossip_port, secret=scenario.gossip_secret):
+        run = scenario.ansible.playbook("selfheal.cluster.converge", "-i", file, "-vvvv", "--diff")
     assert run.code != 0
-    assert is_whole(world.nodes)
+    assert is_whole(scenario.nodes)
     assert "403" in run.of("broken", MEMBERSHIP)["msg"]
     assert run.of("heard", MEMBERSHIP)["converged"]
     assert "decryption failed; check config.secret" in run.of("unheard", MEMBERSHIP)["msg"]
-    world.assert_hidden(run.output)
+    scenario.assert_hidden(run.output)
     for arguments in (("--list", "--export"), ("--host", "chat", "-vvvv")):
-        listed = world.ansible.run("ansible-inventory", "-i", file, *arguments).ok()
+        listed = scenario.ansible.run("ansible-inventory", "-i", file, *arguments).ok()
         assert "topology_driver_config" in listed.stdout
-        world.assert_hidden(listed.output)
-    assert list((world.home / "cache").iterdir()), "there was a cache to look into"
+        scenario.assert_hidden(listed.output)
+    assert list((scenario.home / "cache").iterdir()), "the inventory cache must have been written"
 
 
 def _command_lines() -> Iterator[bytes]:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Why is this node out? ``status -e node=NAME`` on real nodes."""
+"""The node explanation (``status -e node=NAME``) on real nodes."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ STATUS = "selfheal.cluster.status"
 OTHER_COOKIE = "another-cookie-of-the-tests"
 
 
-class World(NamedTuple):
-    """Two nodes are one cluster with a third that nobody lists; of the others discovery lists each."""
+class Scenario(NamedTuple):
+    """A cluster of two listed nodes and one unlisted node, plus three listed nodes that cannot join."""
 
     nodes: list[Beam]
-    stranger: Beam
+    wrong_cookie: Beam
     renamed: Beam
     listed: list[str]
 
@@ -37,83 +37,83 @@ class World(NamedTuple):
 
 
 @pytest.fixture(scope="module")
-def world() -> Iterator[World]:
+def scenario() -> Iterator[Scenario]:
     dead, foreign, other = loopback_addresses(3)
     with (
         beams(3) as nodes,
-        beam(f"app@{foreign}", foreign, port=nodes[0].port, cookie=OTHER_COOKIE) as stranger,
+        beam(f"app@{foreign}", foreign, port=nodes[0].port, cookie=OTHER_COOKIE) as wrong_cookie,
         beam(f"web@{other}", other, port=nodes[0].port) as renamed,
     ):
         join(nodes)
-        listed = [nodes[0].name, nodes[1].name, stranger.name, f"app@{other}", f"app@{dead}"]
-        yield World(nodes, stranger, renamed, listed)
+        listed = [nodes[0].name, nodes[1].name, wrong_cookie.name, f"app@{other}", f"app@{dead}"]
+        yield Scenario(nodes, wrong_cookie, renamed, listed)
 
 
-def _told(world: World, node: str) -> dict[str, str]:
-    found = inspect(topology(world.listed, world.nodes[0].port), node=node).values["story"]
-    told = {line["part"]: line["text"] for line in found["lines"]}
-    assert len(told) == len(found["lines"]) <= 13
-    assert COOKIE not in json.dumps(told)
-    return told
+def _explain(scenario: Scenario, node: str) -> dict[str, str]:
+    found = inspect(topology(scenario.listed, scenario.nodes[0].port), node=node).values["story"]
+    lines = {line["part"]: line["text"] for line in found["lines"]}
+    assert len(lines) == len(found["lines"]) <= 13
+    assert COOKIE not in json.dumps(lines)
+    return lines
 
 
-def test_a_healthy_node(world: World) -> None:
-    first, second, _unlisted = world.nodes
-    told = _told(world, first.address)
-    assert told["node"] == f"{first.name} is in the cluster"
-    assert [told[phase] for phase in ("port", "handshake", "cookie", "view")] == ["ok"] * 4
-    assert second.name in told["listed by"]
+def test_healthy_node_passes_all_phases(scenario: Scenario) -> None:
+    first, second, _unlisted = scenario.nodes
+    lines = _explain(scenario, first.address)
+    assert lines["node"] == f"{first.name} is in the cluster"
+    assert [lines[phase] for phase in ("port", "handshake", "cookie", "view")] == ["ok"] * 4
+    assert second.name in lines["listed by"]
 
 
-def test_a_node_with_another_cookie(world: World) -> None:
-    told = _told(world, world.stranger.name)
-    assert (told["port"], told["handshake"]) == ("ok", "ok")
-    assert told["cookie"].startswith("cookie rejected by")
-    assert told["now"] == "give the topology and the node the same cookie"
-    assert told["see"].endswith("erlang.rst#the-cookie")
+def test_node_with_another_cookie_fails_the_cookie_phase(scenario: Scenario) -> None:
+    lines = _explain(scenario, scenario.wrong_cookie.name)
+    assert (lines["port"], lines["handshake"]) == ("ok", "ok")
+    assert lines["cookie"].startswith("cookie rejected by")
+    assert lines["now"] == "give the topology and the node the same cookie"
+    assert lines["see"].endswith("erlang.rst#the-cookie")
 
 
-def test_a_node_that_does_not_run(world: World) -> None:
-    told = _told(world, world.dead)
-    assert told["port"].endswith("Connection refused")
-    assert told["listed by"] == "nobody"
-    assert told["now"].startswith("start the node")
+def test_stopped_node_fails_the_port_phase(scenario: Scenario) -> None:
+    lines = _explain(scenario, scenario.dead)
+    assert lines["port"].endswith("Connection refused")
+    assert lines["listed by"] == "no member"
+    assert lines["now"].startswith("start the node")
 
 
-def test_a_member_that_discovery_does_not_list(world: World) -> None:
-    told = _told(world, world.nodes[2].name)
-    assert told["discovery"] == "static does not list it"
-    assert "unconfirmed" in told["plan"]
+def test_unlisted_member_shows_its_unconfirmed_prune(scenario: Scenario) -> None:
+    lines = _explain(scenario, scenario.nodes[2].name)
+    assert lines["discovery"] == "static does not list it"
+    assert "unconfirmed" in lines["plan"]
 
 
-def test_a_node_that_is_listed_by_another_name(world: World) -> None:
-    told = _told(world, world.renamed.name)
-    assert f"answers as {world.renamed.name!r}" in told["handshake"]
-    assert told["now"].startswith("check that the node name is correct")
+def test_node_listed_under_another_name_fails_the_handshake_phase(scenario: Scenario) -> None:
+    lines = _explain(scenario, scenario.renamed.name)
+    assert f"answers as {scenario.renamed.name!r}" in lines["handshake"]
+    assert lines["now"].startswith("check that the node name is correct")
 
 
 @pytest.mark.parametrize("callback", ["default", "minimal", "oneline", "stats_json"])
-def test_it_is_shown_by_the_topologies_that_know_the_node(
-    ansible: Ansible, tmp_path: Path, world: World, callback: str
+def test_only_topologies_that_know_the_node_explain_it(
+    ansible: Ansible, tmp_path: Path, scenario: Scenario, callback: str
 ) -> None:
     def static(nodes: list[str]) -> dict[str, Any]:
-        driver_config = {"cookie": COOKIE, "port": world.nodes[0].port}
+        driver_config = {"cookie": COOKIE, "port": scenario.nodes[0].port}
         return {"strategy": "static", "config": {"nodes": nodes}, "driver_config": driver_config}
 
-    topologies = {"chat": static(world.listed), "pay": static([world.nodes[1].name])}
+    topologies = {"chat": static(scenario.listed), "pay": static([scenario.nodes[1].name])}
     file = write(tmp_path, topologies, discover=False)
-    # The callback oneline is deprecated, which is the user's choice.
+    # The oneline callback is deprecated, but users may still choose it.
     environment = {"ANSIBLE_STDOUT_CALLBACK": callback, "ANSIBLE_DEPRECATION_WARNINGS": "false"}
-    run = ansible.playbook(STATUS, "-i", str(file), "-e", f"node={world.dead}", **environment).ok()
+    run = ansible.playbook(STATUS, "-i", str(file), "-e", f"node={scenario.dead}", **environment).ok()
     shown = (run.stderr if callback == "stats_json" else run.stdout).splitlines()
-    start = shown.index(f"chat: {world.dead} is not in the cluster")
+    start = shown.index(f"chat: {scenario.dead} is not in the cluster")
     assert shown[start + 1] == "  discovery  static lists it, ready"
     assert not any(line.startswith("pay: ") for line in shown)
     assert COOKIE not in run.output
 
 
-def test_nobody_knows_it(ansible: Ansible, tmp_path: Path) -> None:
+def test_unknown_node_is_reported(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"chat": {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": COOKIE}}}
     file = write(tmp_path, topologies, discover=False)
     run = ansible.playbook(STATUS, "-i", str(file), "-e", "node=app@nowhere").ok()
-    assert "no source lists 'app@nowhere', and no member does" in run.stdout.splitlines()
+    assert "neither the source nor any member lists 'app@nowhere'" in run.stdout.splitlines()

@@ -19,7 +19,7 @@ RELEASED = Path(__file__).with_name("released.json")
 
 
 def interface_of(root):
-    """Return the names by what they belong to."""
+    """Return the public names of a checkout, grouped by the plugin, role or category that owns them."""
     found = {"playbooks": {file.stem for file in root.glob("playbooks/*.yml")}}
     found["rulebooks"] = {file.stem for file in root.glob("extensions/eda/rulebooks/*.yml")}
     for role in root.glob("roles/*"):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The two promises: released names keep working, and released state directories open whole."""
+"""Released names keep working, and released state directories are read without loss."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_every_released_name_is_still_documented():
 
 
 @pytest.mark.parametrize("name", ["chat", "kv"])
-def test_state_file_of_version_1_is_read_whole(name):
+def test_state_file_of_version_1_is_read_without_loss(name):
     (file,) = STATE.glob(f"{name}-*/state.json")
     written, again = json.loads(file.read_bytes()), json.loads(encoded(decoded(file.read_bytes(), NOW), NOW))
     assert {key: again[key] for key in written} == written
@@ -53,7 +53,7 @@ def test_topologies_find_their_state_of_version_1(tmp_path, monkeypatch):
         for params in (CHAT, KV)
     )
     assert (chat.problems, kv.problems) == ([], [])
-    assert chat.pause.reason() == "nothing is changed before 2027-01-15 09:00 UTC (upgrade, ops)"
+    assert str(chat.pause.reason()).endswith("until 2027-01-15 09:00 UTC (upgrade, ops)")
     assert chat.absence.evidence({}).missing.keys() == {"app@10.0.0.3"}
     assert (chat.prune_budget.spent(), chat.run_log.verdict) == ({"app@10.0.0.4"}, "not_whole")
     assert [(change["event"], change["node"]) for change in chat.run_log.changes()] == [("left", "app@10.0.0.4")]

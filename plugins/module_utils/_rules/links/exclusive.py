@@ -1,8 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A transitive mesh whose members prevent overlapping partitions: a link is never added alone inside an island. A
-member that lacks one leaves and rejoins."""
+"""Rules for a transitive mesh whose members prevent overlapping partitions.
+
+A single link cannot be added inside an island, so a member that lacks a link must leave and rejoin.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +21,7 @@ from .transitive import MeshIsland, Transitive, merges
 
 class Exclusive(Transitive):
     def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """None: an unfinished link counts as missing, and the member that lacks it rejoins."""
+        """Return None: an unsynchronised link counts as missing, and the member that lacks it rejoins."""
         return None
 
     def _island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
@@ -33,33 +35,39 @@ class Exclusive(Transitive):
     ) -> Iterator[Action]:
         yield from merges(found, hub)
         for island in found:
-            obstacle = _obstacle(island, views)
+            obstacle = _why_no_rejoin(island, views)
             for node in island.rejoining:
                 if obstacle:
                     yield refused(node, Reason.UNSTEADY, obstacle)
                 else:
-                    detail = "it lacks links and no link can be added alone, so it leaves and rejoins"
+                    detail = (
+                        "the node lacks links, and this mesh cannot add a single link, so the node leaves and rejoins"
+                    )
                     yield Action(CONNECT, node, Reason.REJOIN, hub, detail=detail, rejoin=True)
 
     def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
         if lacking:
             yield refused(
-                node, Reason.UNSTEADY, f"not listed by {', '.join(lacking)}, and it accepts no call to rejoin"
+                node,
+                Reason.UNSTEADY,
+                f"the node is not linked to {', '.join(lacking)}, and is unreachable, so it cannot be made to "
+                "rejoin. Restore access to it, or restart it",
             )
 
 
-def _obstacle(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:
-    """Why its members should not leave and rejoin."""
-    slow = [name for name in island.names if views[name].busy]
-    if slow:
-        return busy(views[slow[0]])
+def _why_no_rejoin(island: MeshIsland, views: Mapping[str, View]) -> Optional[str]:
+    """Return why the island's members must not be made to leave and rejoin now, or None."""
+    busy_members = [name for name in island.names if views[name].busy]
+    if busy_members:
+        return busy(views[busy_members[0]])
     if len(island.rejoining) * 2 > len(island.names):
-        lacking = f"{len(island.rejoining)} of the {len(island.names)} members of its island lack links"
-        return f"{lacking}, too many to let them leave and rejoin"
-    in_vain = [name for name in island.lacking if views[name].rejoined]
-    if in_vain:
+        lacking = f"{len(island.rejoining)} of the {len(island.names)} members of the node's island lack links"
+        return f"{lacking}, too many to rejoin safely. If this persists, check the network between the members"
+    recently_rejoined = [name for name in island.lacking if views[name].rejoined]
+    if recently_rejoined:
         return (
-            f"{min(in_vain)} left and rejoined within the last {minutes(REJOINED_LATELY)}, and links are missing "
-            "again: some members refuse each other, for example because of different cookies or keys"
+            f"{min(recently_rejoined)} left and rejoined within the last {minutes(REJOINED_LATELY)}, and links are "
+            "missing again, so some members probably reject each other. Check that cookies or keys match on all "
+            "members. The next attempt follows when that period is over"
         )
     return None

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each link is made alone: for commands of the user's own, and for members that do not report other nodes to a peer."""
+"""Rules for systems in which each link is made separately: custom commands, or members that do not share peers."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
 from ..base import Rules, refused
 
-NOBODY_ANSWERS = "no member answers that could connect it"
+NOBODY_ANSWERS = "no reachable member is available to connect the node. This clears when a member responds"
 
 _NODE = Action._fields.index("node")
 
@@ -34,27 +34,29 @@ class Pairwise(Rules):
             yield from reach_out(node, observers, observation)
 
     def _completed(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
-        """The same: no member links others."""
+        """Return the views unchanged, because these members do not complete the mesh by themselves."""
         return views
 
 
 def pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Action]:
-    """Each missing link once, called by an end that lacks it, the calls spread evenly over the ends."""
-    everyone = frozenset(answering)
+    """Yield one connect for each missing link, from an end that lacks it, spreading the calls evenly over the nodes."""
+    all_nodes = frozenset(answering)
     for row, name in enumerate(answering):
         view = views[name]
-        lacking = everyone - view.linked - {name}
+        lacking = all_nodes - view.linked - {name}
         if lacking:
-            # If two nodes lack each other, only one of them calls: the first one in the order if they are an even
-            # number of places apart, else the second one. So each node makes about half of its calls.
-            turn = [*answering[(row + 1) % 2 : row : 2], *answering[row + 2 :: 2]]
-            others = [peer for peer in lacking.difference(turn) if name in views[peer].linked]
-            yield from _missing_all([peer for peer in turn if peer in lacking] + sorted(others), name, view)
+            # If two nodes lack each other, only one makes the call: the earlier node if they are an even number of
+            # places apart, otherwise the later node. Each node thus initiates about half of its links.
+            callees = [*answering[(row + 1) % 2 : row : 2], *answering[row + 2 :: 2]]
+            others = [peer for peer in lacking.difference(callees) if name in views[peer].linked]
+            yield from _missing_all([peer for peer in callees if peer in lacking] + sorted(others), name, view)
 
 
 def reach_out(node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
-    """Connect a node that did not answer us. A member may still reach it, unless it accepted our connection in
-    silence."""
+    """Yield the connects for a node that the controller cannot reach, since a member may still reach it.
+
+    A node that accepted the connection but never responded is refused instead.
+    """
     why = observation.unreachable.get(node)
     if why and why.silent and observers:
         yield refused(node, Reason.NO_ANSWER, why.reason)
@@ -69,7 +71,7 @@ def _missing(node: str, observer: str, view: View) -> Action:
 
 
 def _missing_all(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
-    """:func:`_missing` for many nodes. Half a million actions take well under a second."""
+    """Build the actions of :func:`_missing` for many nodes. Half a million take well under a second."""
     if view.down:
         return [_missing(node, observer, view) for node in nodes]
     template = _missing("", observer, view)

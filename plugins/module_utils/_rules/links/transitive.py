@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One connect merges two islands: members exchange the names of their peers and complete the mesh."""
+"""Rules for a transitive mesh, where one connect merges two islands because members share their peers."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ class Transitive(Rules):
         yield from self._refused_as_unsteady(wanted, observation)
         yield from self._inside_and_between(found, hub, views)
         if hidden:
-            linked_alone = pairs(answering, views)
-            yield from (action for action in linked_alone if action.node in hidden or action.observer in hidden)
+            single_links = pairs(answering, views)
+            yield from (action for action in single_links if action.node in hidden or action.observer in hidden)
         for node in sorted(wanted - frozenset(views)):
-            yield from self._absent(node, hub, answering, observation)
+            yield from self._connect_unreachable(node, hub, answering, observation)
 
     def _islands(self, mesh: Sequence[str], views: Mapping[str, View], staying: frozenset[str]) -> list[MeshIsland]:
-        """The islands of the wanted nodes that answered, the one with most sound nodes first."""
+        """Return the islands of the wanted nodes that responded, those with the most ``sound`` nodes first."""
         wanted = frozenset(mesh)
         parts = (tuple(name for name in part if name in wanted) for part in islands(views, staying))
         found = [self._island(part, views) for part in parts if part]
@@ -51,7 +51,7 @@ class Transitive(Rules):
             yield from pairs(island.names, views)
         yield from merges(found, hub)
 
-    def _absent(
+    def _connect_unreachable(
         self, node: str, hub: Optional[str], answering: Sequence[str], observation: Observation
     ) -> Iterator[Action]:
         lacking = [name for name in answering if node not in observation.views[name].linked]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The edge of the modules, on Ansible's own AnsibleModule."""
+"""The modules' shared entry point, run on a real AnsibleModule."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Work = Callable[[Request], Returned]
 
 
 def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> tuple[dict[str, Any], str]:
-    """The module's result, and all that it wrote."""
+    """Run a module. Return its result and all of its output."""
     with patch_module_args({"topology": "chat", "secret": SECRET, **options}), pytest.raises(SystemExit):
         run(Command(SPEC, work))
     captured = capsys.readouterr()
@@ -46,7 +46,7 @@ def raising(error: BaseException) -> Work:
     return work
 
 
-def test_a_result_and_its_warnings(capsys: pytest.CaptureFixture[str]) -> None:
+def test_result_and_masked_warnings_are_returned(capsys: pytest.CaptureFixture[str]) -> None:
     result, text = outcome(capsys, lambda request: Returned({"changed": True}, [f"odd: {SECRET}"]))
     assert result["changed"] is True
     assert "odd: " in text
@@ -59,10 +59,10 @@ def test_a_result_and_its_warnings(capsys: pytest.CaptureFixture[str]) -> None:
         (OptionError("config.query", "is empty"), "topology 'chat': config.query: is empty"),
         (
             MissingLibraryError("dnspython>=2.1"),
-            "topology 'chat': the Python library dnspython>=2.1 is missing; this installs it: "
+            "topology 'chat': the Python library dnspython>=2.1 is missing. Install it with: "
             f"{sys.executable} -m pip install 'dnspython>=2.1'",
         ),
-        (KeyboardInterrupt(), "topology 'chat': interrupted before it was done"),
+        (KeyboardInterrupt(), "topology 'chat': interrupted before it finished"),
         (ZeroDivisionError("by zero"), "topology 'chat': unexpected ZeroDivisionError: by zero"),
         (ValueError(SECRET), "topology 'chat': unexpected ValueError: "),
     ],
@@ -77,38 +77,38 @@ def test_each_failure_is_one_message_that_names_the_topology(
     assert "Traceback" not in text
 
 
-def test_a_failed_round_returns_what_it_knows(capsys: pytest.CaptureFixture[str]) -> None:
+def test_failed_round_returns_its_partial_result_and_warnings(capsys: pytest.CaptureFixture[str]) -> None:
     error = RoundError("nobody answered", {"members": ["a@h"]}, ["look here"])
     result, text = outcome(capsys, raising(error))
     assert (result["msg"], result["members"]) == ("topology 'chat': nobody answered", ["a@h"])
     assert "look here" in text
 
 
-def test_arguments_that_do_not_fit_name_the_topology_too(capsys: pytest.CaptureFixture[str]) -> None:
+def test_argument_errors_name_the_topology(capsys: pytest.CaptureFixture[str]) -> None:
     result, text = outcome(capsys, lambda request: Returned({}), secrt=1)
     assert result["msg"].startswith("topology 'chat': Unsupported parameters")
     assert result["msg"].endswith("; did you mean secret?")
     assert SECRET not in text
 
 
-def test_a_secret_that_is_part_of_the_name_is_masked_and_the_name_told_once(capsys: pytest.CaptureFixture[str]) -> None:
+def test_secret_in_the_topology_name_is_masked(capsys: pytest.CaptureFixture[str]) -> None:
     error = OptionError("config.query", "is empty")
     result, text = outcome(capsys, raising(error), secret="chat")
     assert result["msg"] == "topology '********': config.query: is empty"
 
 
-def test_ctrl_c_ends_it_cleanly(capsys: pytest.CaptureFixture[str]) -> None:
+def test_ctrl_c_gives_a_clean_error(capsys: pytest.CaptureFixture[str]) -> None:
     def work(request: Request) -> Returned:
         signal.raise_signal(signal.SIGINT)
         return Returned({})
 
-    # Whatever started the tests may have had it ignored, as shells do for what runs in the background.
+    # The test process may ignore SIGINT, as it does when a shell starts it in the background.
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
     try:
         result, text = outcome(capsys, work)
     finally:
         signal.signal(signal.SIGINT, before)
-    assert result["msg"] == "topology 'chat': interrupted before it was done"
+    assert result["msg"] == "topology 'chat': interrupted before it finished"
 
 
 def test_debug_log_of_a_failed_module_is_masked(capsys: pytest.CaptureFixture[str]) -> None:

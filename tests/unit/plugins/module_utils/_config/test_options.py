@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What strategies and drivers declare, and what is made of it."""
+"""The option declarations of strategies and drivers, and the argument specs built from them."""
 
 from __future__ import annotations
 
@@ -19,31 +19,31 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import r
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, Options, StrategyOptions
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
-ROOMS = [
+DECLARATIONS = [
     *((name, strategies.options_of(name)) for name in strategies.NAMES),
     *((name, drivers.options_of(name)) for name in drivers.NAMES),
 ]
 
 
-def _rooms(package: Any) -> set[str]:
-    """All that declare options, a package or a file each, but for what is shared."""
+def _implementations(package: Any) -> set[str]:
+    """Return the names of a package's modules and subpackages, except the shared ones."""
     place = Path(package.__path__[0])
     files = {path.stem for path in place.glob("[!_]*.py")} - {"base", "registry"}
     return files | {path.parent.name for path in place.glob("*/__init__.py")} - {"common"}
 
 
-def test_the_registries_have_each_that_declares_options() -> None:
-    assert _rooms(_strategies) == set(strategies.NAMES)
+def test_registries_list_every_strategy_and_driver() -> None:
+    assert _implementations(_strategies) == set(strategies.NAMES)
     assert {path.parent.name for path in Path(_drivers.__path__[0]).glob("*/driver.py")} == set(drivers.NAMES)
 
 
-def test_an_unknown_name_is_in_no_registry() -> None:
+def test_registries_reject_an_unknown_name() -> None:
     for registry in (strategies, drivers):
         with pytest.raises(ValueError, match="zookeeper"):
             registry.options_of("zookeeper")
 
 
-def test_the_schema_has_the_options_of_all_and_knows_the_secrets() -> None:
+def test_merged_specs_have_all_options_and_mark_secrets_no_log() -> None:
     assert (CONFIG_SPEC["secret"], CONFIG_SPEC["port"]) == ({"type": "str", "no_log": True}, {"type": "int"})
     assert DRIVER_CONFIG_SPEC["cookie"] == {"type": "str", "no_log": True}
     secrets = {name for spec in (CONFIG_SPEC, DRIVER_CONFIG_SPEC) for name in spec if spec[name].get("no_log")}
@@ -51,15 +51,15 @@ def test_the_schema_has_the_options_of_all_and_knows_the_secrets() -> None:
 
 
 @pytest.mark.parametrize("other", [Option("int"), Option("list", elements="str"), Option(no_log=True)])
-def test_two_that_declare_an_option_differently_are_an_error(other: Option) -> None:
+def test_conflicting_declarations_of_an_option_are_rejected(other: Option) -> None:
     same = Options({"host": Option(default="a", required=True, choices=("a",))})
     assert merged([Options({"host": Option()}), same]) == {"host": {"type": "str"}}
     with pytest.raises(ValueError, match="option 'host' is declared as"):
         merged([Options({"host": Option()}), Options({"host": other})])
 
 
-@pytest.mark.parametrize(("name", "options"), ROOMS)
-def test_defaults_are_values_that_the_option_takes(name: str, options: Options) -> None:
+@pytest.mark.parametrize(("name", "options"), DECLARATIONS)
+def test_defaults_pass_their_options_checks(name: str, options: Options) -> None:
     for key, option in options.options.items():
         assert not (option.required and option.default is not None), key
         if option.default is not None:
@@ -68,7 +68,7 @@ def test_defaults_are_values_that_the_option_takes(name: str, options: Options) 
             assert not option.choices or set(chosen) <= set(option.choices), key
 
 
-def test_what_a_driver_declares_of_other_options_exists() -> None:
+def test_drivers_refer_only_to_options_that_exist() -> None:
     known = {"connect", "disconnect", "list_nodes", "fence"}
     for name in drivers.NAMES:
         options = drivers.options_of(name)
@@ -80,14 +80,18 @@ def test_what_a_driver_declares_of_other_options_exists() -> None:
 
 
 def test_capabilities_of_strategies() -> None:
-    def those(capability: str) -> set[str]:
+    def strategies_with(capability: str) -> set[str]:
         return {name for name in strategies.NAMES if getattr(strategies.options_of(name), capability)}
 
-    assert those("watchable") == those("asks_kubernetes") == {"kubernetes"}
-    assert those("has_ttl") == those("may_lack_live") == {"dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"}
-    assert those("samples") == {"dns", "dns_srv"}
-    assert set(strategies.NAMES) - those("authoritative") == {"gossip"}
-    witnesses = strategies.options_of("kubernetes").has_witness
-    assert witnesses({"lookup": "endpoints"})
-    assert not witnesses({"lookup": "pods"})
+    assert strategies_with("watchable") == strategies_with("asks_kubernetes") == {"kubernetes"}
+    assert (
+        strategies_with("has_ttl")
+        == strategies_with("may_lack_live")
+        == {"dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"}
+    )
+    assert strategies_with("samples") == {"dns", "dns_srv"}
+    assert set(strategies.NAMES) - strategies_with("authoritative") == {"gossip"}
+    has_cross_check = strategies.options_of("kubernetes").has_witness
+    assert has_cross_check({"lookup": "endpoints"})
+    assert not has_cross_check({"lookup": "pods"})
     assert not StrategyOptions().has_witness({})

@@ -102,7 +102,7 @@ def test_commands_and_task_files_get_names_and_addresses_as_written() -> None:
         (["a.test:1", "a.test:2"], {"driver_config": {"client_port": 1}}, "remove driver_config.client_port"),
         ([{"name": "a", "address": "a.test:1", "port": 2}], {}, "already has port 1"),
         (["app@a:1", "app@a:2"], {"driver": "erlang"}, "with another port"),
-        ([{"name": "app@a", "address": "http://a:1"}], {"driver": "erlang"}, "has no URL"),
+        ([{"name": "app@a", "address": "http://a:1"}], {"driver": "erlang"}, "cannot have a URL"),
     ],
 )
 def test_bad_endpoint_is_refused_without_secrets(nodes: Any, options: dict[str, Any], problem: str) -> None:
@@ -130,7 +130,7 @@ def test_overridden_port_is_reported(driver: str, node: str, option: str) -> Non
         ("_http", [0], [("a.test", None, False, None)], True),
     ],
 )
-def test_service_of_an_srv_record_says_what_its_port_is(
+def test_srv_service_name_determines_the_kind_of_port(
     service: str, ports: list[int], expected: list[Any], is_complete: bool
 ) -> None:
     answer = RecordsAnswer(tuple(Srv(0, 0, port, "a.test.") for port in ports), {})

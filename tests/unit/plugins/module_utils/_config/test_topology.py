@@ -29,14 +29,13 @@ def test_defaults_are_filled_in_and_the_scope_comes_from_the_basename() -> None:
     assert topology.policy.max_prune == "34%"
 
 
-def test_without_a_basename_nothing_is_in_scope() -> None:
+def test_scope_is_empty_without_a_basename() -> None:
     topology = topology_of({"strategy": "static", "config": {"nodes": ["app@10.0.0.1"]}})
     assert topology.policy.scope == ()
     assert not topology.policy.in_scope("app@10.0.0.1")
 
 
-def test_with_basenames_by_label_the_scope_is_that_of_the_nodes() -> None:
-    """M5"""
+def test_scope_follows_discovered_nodes_with_node_basename_label() -> None:
     config = {"node_basename_label": "example.com/role"}
     policy = topology_of({"strategy": "kubernetes", "config": config}).policy
     found = Discovery.complete([Node("worker@10.0.0.2"), Node("api@10.0.0.1"), Node("api@10.0.0.3")])
@@ -54,7 +53,7 @@ def test_pods_are_connected_before_they_are_ready_and_endpoints_are_not() -> Non
 
 
 @pytest.mark.parametrize(
-    ("params", "option", "said"),
+    ("params", "option", "expected"),
     [
         ({"strategy": "zookeeper"}, "strategy", "'zookeeper'"),
         ({"strategy": "dns_sv"}, "strategy", "did you mean dns_srv?"),
@@ -110,10 +109,10 @@ def test_pods_are_connected_before_they_are_ready_and_endpoints_are_not() -> Non
         ),
     ],
 )
-def test_an_error_names_the_option_and_the_value(params, option, said) -> None:
+def test_an_error_names_the_option_and_the_value(params, option, expected) -> None:
     error = error_of(**params)
     assert error.option == option
-    assert said in str(error)
+    assert expected in str(error)
 
 
 @pytest.mark.parametrize(
@@ -131,7 +130,7 @@ def test_well_formed_node_names(good) -> None:
     assert check_node_name("config.nodes[0]", good) == good
 
 
-def test_only_erlang_asks_for_an_at_in_names() -> None:
+def test_only_erlang_drivers_require_an_at_sign_in_names() -> None:
     by_name = {"strategy": "static", "config": {"nodes": ["agent-1"]}}
     by_address = {"strategy": "dns", "config": {"query": "web.example.test"}}
     for params in (by_name, by_address):
@@ -147,16 +146,16 @@ EJABBERD = {"driver_config": {"preset": "ejabberd"}}
 
 
 @pytest.mark.parametrize(
-    ("params", "option", "said"),
+    ("params", "option", "expected"),
     [
         (
             {"driver": "exec", "policy": {"fence": True}},
             "policy.fence",
-            "not for driver 'exec' (which supports connect, ",
+            "not supported by driver 'exec' (which supports connect, ",
         ),
         ({**EJABBERD, "connect": OWN}, "connect", "cannot be combined with driver_config.preset 'ejabberd'"),
         ({**EJABBERD, "disconnect": ["erlang", "disconnect_node", []]}, "disconnect", "driver_config.preset"),
-        ({**EJABBERD, "list_nodes": OWN}, "list_nodes", "driver_config.preset 'ejabberd': leave one of them out"),
+        ({**EJABBERD, "list_nodes": OWN}, "list_nodes", "driver_config.preset 'ejabberd'. Remove one"),
         ({**EJABBERD, "policy": {"fence": True}}, "policy.fence", "driver_config.preset"),
         (
             {"driver_config": {"preset": "ejabberd", "mesh_only": True}},
@@ -166,9 +165,9 @@ EJABBERD = {"driver_config": {"preset": "ejabberd"}}
         (
             {"driver": "ejabberd", "connect": OWN},
             "connect",
-            "not for driver 'ejabberd' (which supports none of its kind)",
+            "not supported by driver 'ejabberd' (which supports no option",
         ),
-        ({"driver": "ejabberd", "policy": {"fence": True}}, "policy.fence", "not for driver 'ejabberd'"),
+        ({"driver": "ejabberd", "policy": {"fence": True}}, "policy.fence", "not supported by driver 'ejabberd'"),
         (
             {"driver": "ejabberd", "driver_config": {"mesh_only": True}},
             "driver_config.mesh_only",
@@ -177,26 +176,26 @@ EJABBERD = {"driver_config": {"preset": "ejabberd"}}
         (
             {"disconnect": OWN, "policy": {"fence": True}},
             "policy.fence",
-            "cannot be combined with disconnect: leave one",
+            "cannot be combined with disconnect. Remove one",
         ),
     ],
 )
-def test_what_the_driver_does_not_take_is_an_error(params, option, said) -> None:
-    """H3: it would be passed over."""
+def test_option_that_the_driver_does_not_support_is_an_error(params, option, expected) -> None:
+    """The option would otherwise be ignored silently."""
     error = error_of(**params)
     assert error.option == option
-    assert said in str(error)
+    assert expected in str(error)
 
 
 @pytest.mark.parametrize("preset", options_of("erlang").options["preset"].choices)
-def test_a_preset_is_the_old_name_of_a_driver(preset) -> None:
+def test_preset_is_an_alias_for_a_driver(preset) -> None:
     names = {"strategy": "dns", "config": DNS}
     connection = {"cookie": "c", "port": 4370, "transport": "direct"}
     old = topology_of({**names, "driver_config": {**connection, "preset": preset, "mesh_only": False}})
     assert old == topology_of({**names, "driver": preset, "driver_config": connection})
 
 
-def test_what_the_driver_takes_is_none() -> None:
+def test_supported_options_are_accepted_and_builtin_calls_are_treated_as_unset() -> None:
     own_way = {
         "connect": ["net_kernel", "connect_node", []],
         "disconnect": ["erlang", "disconnect_node", []],
@@ -212,5 +211,5 @@ def test_what_the_driver_takes_is_none() -> None:
 
 
 @pytest.mark.parametrize(("given", "seconds"), [("10m", 600), ("90", 90), (90, 90), ("0", 0)])
-def test_an_absence_is_in_seconds_or_has_a_unit(given, seconds) -> None:
+def test_absent_for_accepts_seconds_or_a_unit(given, seconds) -> None:
     assert topology_of({"strategy": "dns", "config": DNS, "policy": {"absent_for": given}}).policy.absent_for == seconds

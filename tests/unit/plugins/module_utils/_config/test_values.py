@@ -103,13 +103,13 @@ def test_wrong_time_names_the_cause_and_an_accepted_form(given, fact):
 
 
 @pytest.mark.parametrize("given", ["a@h, b@h", "a@h,b@h", "a@h ;b@h", "a@h\nb@h\n", ["a@h, b@h"], [" a@h", "b@h "]])
-def test_list_may_be_one_text(given):
+def test_list_option_accepts_a_single_string(given):
     found = topology(config={"nodes": given}, policy={"scope": given, "protect": given})
     assert found.source.config["nodes"] == ["a@h", "b@h"]
     assert found.policy.scope == found.policy.protect == ("a@h", "b@h")
 
 
-def test_other_lists_may_be_one_text():
+def test_config_lists_accept_loss_and_fail_on_are_split_like_other_lists():
     config = {"query": "app.test", "node_basename": "app", "types": "A, AAAA", "nameservers": "::1, 127.0.0.1"}
     found = topology(strategy="dns", config=config, driver="rabbitmq", policy={"accept_loss": "queue:a b, stream:*"})
     assert (found.source.config["types"], found.source.config["nameservers"]) == (["A", "AAAA"], ["::1", "127.0.0.1"])
@@ -125,7 +125,7 @@ def test_etcd_member_may_be_protected_by_the_name_that_is_shown():
     assert topology(driver="etcd", policy={"protect": ["kv2 (8e9e05c5)"]}).policy.protect == ("kv2", "(8e9e05c5)")
 
 
-def test_scope_is_not_split_at_a_blank():
+def test_scope_is_not_split_at_a_space():
     found = topology(policy={"scope": "web@ *"})
     assert not found.policy.in_scope("app@10.0.0.1")
     assert ["commas" in warning for warning in found.warnings] == [True]
@@ -135,7 +135,7 @@ def test_scope_is_not_split_at_a_blank():
     ("driver", "node", "fact"),
     [
         ("erlang", "app@10.0.0.300:4371", "not a valid IP address"),
-        ("rabbitmq", {"name": "app@mq3", "peer_port": 25672}, "no peer_port"),
+        ("rabbitmq", {"name": "app@mq3", "peer_port": 25672}, "or a peer_port"),
         ("etcd", "10.0.0.300", "not a valid IP address"),
         *(("erlang", f"app@{host}", "not a valid") for host in ("10.0.0.3.", "10.0.0.300", "10.0.3", "a..b", "a:b")),
         ("erlang", " ", "is empty"),
@@ -166,7 +166,7 @@ def test_unusual_valid_name_is_accepted(name):
     ],
 )
 def test_protect_pattern_that_can_match_nothing_is_an_error(pattern):
-    with pytest.raises(OptionError, match=r"policy.protect: .* can match no member.*app@10.0.0.\*"):
+    with pytest.raises(OptionError, match=r"policy.protect: .* cannot match any member.*app@10.0.0.\*"):
         topology(policy={"protect": [pattern]})
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Shapes that the planner's tests share."""
+"""Builders and constants that the planner's tests share."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def discovered(*numbers: int) -> Discovery:
 
 
 def mesh(*islands: tuple[int, ...], synced: bool = False) -> Observation:
-    """Full and steady islands; everybody answers."""
+    """Build an observation of fully linked islands in which every node responds."""
     views = {}
     for island in islands:
         for number in island:
@@ -51,7 +51,7 @@ def without(observation: Observation, *numbers: int) -> Observation:
 
 
 def seen_down(observation: Observation, *numbers: int) -> Observation:
-    """The members that answer report these, who don't, as down."""
+    """Make these nodes unreachable, and have the responding members report them as down."""
     left = without(observation, *numbers)
     views = {
         key: dataclasses.replace(view, down=view.peers & names(*numbers)) if view.peers else view

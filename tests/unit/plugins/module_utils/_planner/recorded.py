@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""500 situations and the plans that the planner made of them, so that a change of its code shows what it changes.
+"""Records the planner's output for 500 situations, so that tests show the effect of any change to the planner.
 
-    python -m tests.unit.plugins.module_utils._planner.recorded write     # after a change that is meant
+After an intended change, run ``python -m tests.unit.plugins.module_utils._planner.recorded write``.
 
-A situation is data in the file, so that the generator may change without the situations. Names are numbers there.
+The situations are stored in the file, so changing the generator does not change them. Nodes are stored as numbers.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.tran
 
 FILE = Path(__file__).with_name("recorded_plans.json.gz")
 COUNT = 500
-_MOST = 8
+_MAX_NODES = 8
 _RULES: dict[str, Rules] = {
     "pairwise": Pairwise(reversible=True),
     "pairwise, irreversible": Pairwise(reversible=False),
@@ -43,13 +43,13 @@ Situation = dict[str, Any]
 
 
 def situations() -> Iterator[Situation]:
-    """Generated with fixed seeds: most are a mesh with some cuts, and a list that differs a bit."""
+    """Generate situations from fixed seeds. Most are a mesh with some cut links and a slightly different node list."""
     for seed in range(COUNT):
         yield _situation(random.Random(seed), list(_RULES)[seed % len(_RULES)])
 
 
 def plan_of(situation: Situation) -> dict[str, Any]:
-    """The plan as data; ``detail`` is for people and is left out."""
+    """Return the plan as plain data, without the message text in ``detail``."""
     found = plan(
         _discovery(situation["discovery"]),
         _observation(situation),
@@ -70,7 +70,7 @@ def plan_of(situation: Situation) -> dict[str, Any]:
 
 
 def read() -> list[dict[str, Any]]:
-    """Dicts with ``situation`` and ``plan``."""
+    """Read the recorded entries, each with the keys ``situation`` and ``plan``."""
     records: list[dict[str, Any]] = json.loads(gzip.decompress(FILE.read_bytes()))
     return records
 
@@ -80,85 +80,82 @@ def write() -> None:
     FILE.write_bytes(gzip.compress(json.dumps(records, separators=(",", ":")).encode(), mtime=0))
 
 
-def _situation(chance: random.Random, rules: str) -> Situation:
-    everybody = list(range(1, chance.randint(3, _MOST) + 1))
-    share = chance.choice([0.8] * 8 + [0.4, 0.0])
-    desired = [number for number in everybody if chance.random() < share]
-    answering = [number for number in everybody if chance.random() < 0.9]
+def _situation(rng: random.Random, rules: str) -> Situation:
+    all_nodes = list(range(1, rng.randint(3, _MAX_NODES) + 1))
+    share = rng.choice([0.8] * 8 + [0.4, 0.0])
+    desired = [number for number in all_nodes if rng.random() < share]
+    answering = [number for number in all_nodes if rng.random() < 0.9]
     is_list = rules == "joins alone"
-    if chance.random() < 0.3:
-        cut = chance.randint(1, len(everybody))
-        views = {str(one): _view_of_half(one, everybody, cut) for one in answering}
+    if rng.random() < 0.3:
+        cut = rng.randint(1, len(all_nodes))
+        views = {str(one): _view_of_half(one, all_nodes, cut) for one in answering}
     else:
-        views = {str(one): _view(chance, one, everybody, is_list) for one in answering}
-    discovery = _listing(chance, desired)
-    seconds = chance.choice([0.0, 200.0, 9000.0])
+        views = {str(one): _view(rng, one, all_nodes, is_list) for one in answering}
+    discovery = _listing(rng, desired)
+    seconds = rng.choice([0.0, 200.0, 9000.0])
     return {
         "facts": rules,
         "discovery": discovery,
         "earlier": [
-            chance.choice([discovery, discovery, _listing(chance, desired)])
-            for _one in range(chance.choice([0, 1, 1, 2]))
+            rng.choice([discovery, discovery, _listing(rng, desired)]) for _one in range(rng.choice([0, 1, 1, 2]))
         ],
         "views": views,
-        "unreachable": {str(one): chance.random() < 0.3 for one in everybody if one not in answering},
-        "lately": [one for one in everybody if chance.random() < 0.05],
+        "unreachable": {str(one): rng.random() < 0.3 for one in all_nodes if one not in answering},
+        "lately": [one for one in all_nodes if rng.random() < 0.05],
         "absence": {
-            "missing": {str(one): seconds for one in everybody if one not in desired},
-            "samples": "a proof" if chance.random() < 0.05 else "",
+            "missing": {str(one): seconds for one in all_nodes if one not in desired},
+            "samples": "a proof" if rng.random() < 0.05 else "",
         },
-        "policy": _policy(chance),
+        "policy": _policy(rng),
     }
 
 
-def _listing(chance: random.Random, desired: list[int]) -> dict[str, Any]:
+def _listing(rng: random.Random, desired: list[int]) -> dict[str, Any]:
     ready = 0.9
     return {
-        "nodes": [[one, READY if chance.random() < ready else chance.choice(NODE_STATES)] for one in desired],
-        "complete": chance.random() < 0.9,
-        "authoritative": chance.random() < 0.95,
-        "still_running": [chance.randint(1, _MOST)] if chance.random() < 0.1 else [],
+        "nodes": [[one, READY if rng.random() < ready else rng.choice(NODE_STATES)] for one in desired],
+        "complete": rng.random() < 0.9,
+        "authoritative": rng.random() < 0.95,
+        "still_running": [rng.randint(1, _MAX_NODES)] if rng.random() < 0.1 else [],
         "samples": False,
     }
 
 
-def _view(chance: random.Random, one: int, everybody: list[int], is_list: bool) -> dict[str, Any]:
-    side = chance.random() < 0.15
-    peers = [
-        other for other in everybody if other != one and (other % 2 == one % 2 if side else chance.random() < 0.92)
-    ]
-    if chance.random() < 0.1:
+def _view(rng: random.Random, one: int, all_nodes: list[int], is_list: bool) -> dict[str, Any]:
+    side = rng.random() < 0.15
+    peers = [other for other in all_nodes if other != one and (other % 2 == one % 2 if side else rng.random() < 0.92)]
+    if rng.random() < 0.1:
         peers = []
     return {
         "peers": peers,
-        "synced": [peer for peer in peers if chance.random() < 0.97] if chance.random() < 0.5 else None,
-        "down": [peer for peer in peers if chance.random() < (0.15 if is_list else 0.03)],
-        "stopping": chance.random() < 0.03,
-        "hidden": chance.random() < 0.03,
-        "rejoined": chance.random() < 0.03,
-        "holds": ["passwd"] if is_list and not peers and chance.random() < 0.5 else [],
+        "synced": [peer for peer in peers if rng.random() < 0.97] if rng.random() < 0.5 else None,
+        "down": [peer for peer in peers if rng.random() < (0.15 if is_list else 0.03)],
+        "stopping": rng.random() < 0.03,
+        "hidden": rng.random() < 0.03,
+        "rejoined": rng.random() < 0.03,
+        "holds": ["passwd"] if is_list and not peers and rng.random() < 0.5 else [],
     }
 
 
-def _view_of_half(one: int, everybody: list[int], cut: int) -> dict[str, Any]:
-    """Of a whole and steady island; everybody up to ``cut`` is in one."""
-    peers = [other for other in everybody if other != one and (other <= cut) == (one <= cut)]
+def _view_of_half(one: int, all_nodes: list[int], cut: int) -> dict[str, Any]:
+    """Build a node's view of one of two fully linked islands. The nodes up to ``cut`` form the first island."""
+    peers = [other for other in all_nodes if other != one and (other <= cut) == (one <= cut)]
     flags = {"down": [], "stopping": False, "hidden": False, "rejoined": False, "holds": []}
     return {"peers": peers, "synced": peers, **flags}
 
 
-def _policy(chance: random.Random) -> dict[str, Any]:
+def _policy(rng: random.Random) -> dict[str, Any]:
     return {
-        "prune": chance.random() < 0.95,
-        "prune_live": chance.choice([None, None, True, False]),
-        "confirmations": chance.choice([1, 2]),
-        "max_prune": chance.choice(["34%", "34%", "100%", "1", "0"]),
-        "min_nodes": chance.choice([0, 1, 1, 3, 6]),
-        "allow_empty": chance.random() < 0.2,
-        "prune_unauthoritative": chance.random() < 0.1,
-        "scope": chance.choice([["app@*"], ["app@*"], ["app@*[123]"], []]),
-        "include_not_ready": chance.random() < 0.3,
-        "absent_for_live": chance.choice([0.0, 0.0, 300.0]),
+        "prune": rng.random() < 0.95,
+        "prune_live": rng.choice([None, None, True, False]),
+        "confirmations": rng.choice([1, 2]),
+        "max_prune": rng.choice(["34%", "34%", "100%", "1", "0"]),
+        "min_nodes": rng.choice([0, 1, 1, 3, 6]),
+        "allow_empty": rng.random() < 0.2,
+        "prune_unauthoritative": rng.random() < 0.1,
+        "scope": rng.choice([["app@*"], ["app@*"], ["app@*[123]"], []]),
+        "include_not_ready": rng.random() < 0.3,
+        "absent_for_live": rng.choice([0.0, 0.0, 300.0]),
     }
 
 

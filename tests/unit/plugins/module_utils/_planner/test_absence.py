@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a member that is missing has been missing for long enough, and which sources prove nobody's absence."""
+"""When a member has been absent long enough to be pruned, and which sources cannot prove an absence."""
 
 from __future__ import annotations
 
@@ -23,20 +23,20 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan imp
 from .plans import AT_ONCE, EXCLUSIVE, discovered, mesh, name, names
 
 FIVE = mesh((1, 2, 3, 4, 5))
-MINUTES = dataclasses.replace(AT_ONCE, absent_for=300.0, absent_for_live=300.0)
+FIVE_MINUTES = dataclasses.replace(AT_ONCE, absent_for=300.0, absent_for_live=300.0)
 
 
 def answered(asked, ttl, *numbers, question="app.example.test A", server="127.0.0.53:53"):
     return dataclasses.replace(discovered(*numbers), answers=(Answered(question, server, asked, ttl),))
 
 
-def reason_for(number, discovery, absences, now, observation=FIVE, policy=MINUTES):
+def reason_for(number, discovery, absences, now, observation=FIVE, policy=FIVE_MINUTES):
     found = plan(discovery, observation, policy, EXCLUSIVE, (), frozenset(), absences.absence(now))
     return {action.node: action.reason for action in found.actions}.get(name(number))
 
 
-class Looking:
-    """Absences that are told of looks, with what they need beside them."""
+class Poller:
+    """Feeds polls of a five-node cluster to an ``Absences`` and its cache detector."""
 
     def __init__(self, period=300.0) -> None:
         self.caches = Caches()
@@ -45,32 +45,30 @@ class Looking:
     def look(self, discovery, now, alive=(1, 2, 3, 4, 5)):
         self.caches.saw(discovery.answers)
         self.absences.look(discovery, now)
-        self.absences.saw(FIVE.members, names(*alive), was_look=True)
+        self.absences.saw(FIVE.members, names(*alive), was_poll=True)
         return self
 
 
-def after(*looks, period=300.0):
-    """
-    :param looks: each a second and the numbers that are listed; all five run.
-    """
-    looking = Looking(period)
-    for now, *numbers in looks:
-        looking.look(discovered(*numbers), now)
-    return looking.absences
+def after(*polls, period=300.0):
+    """Return the absences after these polls, each ``(second, *listed nodes)``. All five nodes keep running."""
+    poller = Poller(period)
+    for now, *numbers in polls:
+        poller.look(discovered(*numbers), now)
+    return poller.absences
 
 
-def test_one_run_of_a_few_seconds_proves_no_absence() -> None:
+def test_short_run_does_not_prove_absence() -> None:
     absences = after((0, 1, 2, 3, 4), (2, 1, 2, 3, 4))
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 2) == "not_yet"
 
 
-def test_who_was_missing_all_the_time_goes_once_it_is_over() -> None:
-    looks = [(second, 1, 2, 3, 4) for second in range(0, 301, 30)]
-    assert reason_for(5, discovered(1, 2, 3, 4), after(*looks[:-1]), 270) == "not_yet"
-    assert reason_for(5, discovered(1, 2, 3, 4), after(*looks), 300) == "not_desired"
+def test_member_is_pruned_after_being_absent_for_the_whole_period() -> None:
+    polls = [(second, 1, 2, 3, 4) for second in range(0, 301, 30)]
+    assert reason_for(5, discovered(1, 2, 3, 4), after(*polls[:-1]), 270) == "not_yet"
+    assert reason_for(5, discovered(1, 2, 3, 4), after(*polls), 300) == "not_desired"
 
 
-def test_the_time_begins_with_the_first_look_that_lacks_it_and_a_look_that_lists_it_begins_it_anew() -> None:
+def test_absence_starts_at_first_omission_and_resets_when_listed_again() -> None:
     listed = after(*[(second, 1, 2, 3, 4, 5) for second in range(0, 600, 30)], (600, 1, 2, 3, 4))
     assert listed.absence(600).seconds(name(5)) == 0
     back = after((0, 1, 2, 3, 4), (90, 1, 2, 3, 4), (180, 1, 2, 3, 4, 5), (200, 1, 2, 3, 4), (260, 1, 2, 3, 4))
@@ -78,66 +76,66 @@ def test_the_time_begins_with_the_first_look_that_lacks_it_and_a_look_that_lists
 
 
 @pytest.mark.parametrize(("gap", "fewest"), [(100, 4), (3600, 4), (50, 7)])
-def test_a_gap_counts_at_most_a_third_so_that_four_looks_are_the_fewest(gap, fewest) -> None:
+def test_gap_between_polls_counts_at_most_a_third_of_the_period(gap, fewest) -> None:
     for number in range(1, fewest + 1):
-        absences = after(*[(look * gap, 1, 2, 3, 4) for look in range(number)])
-        ripe = reason_for(5, discovered(1, 2, 3, 4), absences, number * gap) == "not_desired"
-        assert ripe == (number == fewest)
+        absences = after(*[(index * gap, 1, 2, 3, 4) for index in range(number)])
+        is_prunable = reason_for(5, discovered(1, 2, 3, 4), absences, number * gap) == "not_desired"
+        assert is_prunable == (number == fewest)
 
 
-def test_a_look_that_failed_or_was_partial_neither_counts_nor_resets() -> None:
+def test_failed_or_partial_discovery_neither_counts_nor_resets_absence() -> None:
     absences = after((0, 1, 2, 3, 4), (60, 1, 2, 3, 4))
     absences.look(Discovery.failed(["SERVFAIL"]), 70)
     absences.look(Discovery.partial(discovered(1, 2, 3, 4, 5).nodes, ["half"]), 80)
     assert absences.absence(80).seconds(name(5)) == 60
 
 
-def test_a_member_is_missing_from_the_first_look_after_which_it_is_seen() -> None:
-    absences, four, five = Looking().absences, discovered(1, 2, 3, 4), names(1, 2, 3, 4, 5)
+def test_absence_starts_at_first_poll_after_node_became_a_member() -> None:
+    absences, four, five = Poller().absences, discovered(1, 2, 3, 4), names(1, 2, 3, 4, 5)
     for now in (0, 100, 200):
         absences.look(four, now)
-        absences.saw(four.names, four.names, was_look=True)
+        absences.saw(four.names, four.names, was_poll=True)
     absences.look(Discovery.partial(four.nodes, ["half"]), 250)
-    absences.saw(five, five, was_look=False)
+    absences.saw(five, five, was_poll=False)
     for now in (300, 400):
         absences.look(four, now)
-        absences.saw(five, five, was_look=True)
+        absences.saw(five, five, was_poll=True)
     assert absences.absence(400).seconds(name(5)) == 100
-    absences.saw(four.names, four.names, was_look=False)
-    absences.saw(five, five, was_look=True)
+    absences.saw(four.names, four.names, was_poll=False)
+    absences.saw(five, five, was_poll=True)
     assert absences.absence(400).seconds(name(5)) == 0
 
 
-def test_a_list_that_may_be_empty_is_a_look() -> None:
+def test_empty_list_counts_as_poll_only_with_allow_empty() -> None:
     for may_be_empty, seconds in ((True, 100), (False, 0)):
         absences = Absences(300.0, Caches(), samples=False, may_be_empty=may_be_empty)
         for now, listed in ((0, discovered(1, 2)), (100, discovered()), (200, discovered())):
             absences.look(listed, now)
-            absences.saw(frozenset(), frozenset(), was_look=False)
+            absences.saw(frozenset(), frozenset(), was_poll=False)
         assert absences.absence(200).seconds(name(2)) == seconds
 
 
-def test_what_a_cache_says_again_is_no_look() -> None:
-    looking = Looking()
+def test_cached_answer_does_not_count_as_poll() -> None:
+    poller = Poller()
     for second in range(0, 59, 5):
-        looking.look(answered(second, 60 - second, 1, 2, 3, 4), second)
-    assert looking.absences.absence(60).seconds(name(5)) == 0
-    looking.look(answered(61, 60, 1, 2, 3, 4), 61)
-    assert looking.absences.absence(61).seconds(name(5)) == 61
+        poller.look(answered(second, 60 - second, 1, 2, 3, 4), second)
+    assert poller.absences.absence(60).seconds(name(5)) == 0
+    poller.look(answered(61, 60, 1, 2, 3, 4), 61)
+    assert poller.absences.absence(61).seconds(name(5)) == 61
 
 
-def test_an_answer_that_a_cache_may_have_kept_resets_whom_it_lists_and_misses_nobody() -> None:
-    looking = Looking()
+def test_cached_answer_resets_listed_nodes_and_starts_no_absence() -> None:
+    poller = Poller()
     for second in range(0, 601, 60):
-        looking.look(answered(second, 60, 1, 2, 3, 4), second)
-    assert looking.absences.absence(600).seconds(name(5)) == 600
-    looking.look(answered(605, 20, 1, 2, 3, 5), 605)
-    assert looking.absences.absence(605).seconds(name(4)) == 0
-    looking.look(answered(661, 60, 1, 2, 3, 4), 661)
-    assert looking.absences.absence(661).seconds(name(5)) == 61
+        poller.look(answered(second, 60, 1, 2, 3, 4), second)
+    assert poller.absences.absence(600).seconds(name(5)) == 600
+    poller.look(answered(605, 20, 1, 2, 3, 5), 605)
+    assert poller.absences.absence(605).seconds(name(4)) == 0
+    poller.look(answered(661, 60, 1, 2, 3, 4), 661)
+    assert poller.absences.absence(661).seconds(name(5)) == 61
 
 
-def test_the_dead_go_at_once_where_only_the_live_have_to_be_missing() -> None:
+def test_dns_default_prunes_dead_member_at_once_but_waits_for_live_member() -> None:
     policy = topology_of({"strategy": "dns", "config": {"query": "app.example.test", "node_basename": "app"}}).policy
     policy = dataclasses.replace(policy, confirmations=1)
     views = {
@@ -163,20 +161,20 @@ def test_the_dead_go_at_once_where_only_the_live_have_to_be_missing() -> None:
         ("static", {"nodes": []}, {"absent_for": 60}, 60, 60),
     ],
 )
-def test_whose_absence_takes_time(strategy, config, given, dead, live) -> None:
+def test_default_absence_period_depends_on_strategy(strategy, config, given, dead, live) -> None:
     policy = topology_of({"strategy": strategy, "config": config, "policy": given}).policy
     assert (policy.absent_for, policy.absent_for_live) == (dead, live)
 
 
-def test_those_who_would_go_later_count_as_going() -> None:
-    policy = dataclasses.replace(MINUTES, max_prune="1")
+def test_members_waiting_for_absence_count_towards_max_prune() -> None:
+    policy = dataclasses.replace(FIVE_MINUTES, max_prune="1")
     absences = after(*[(second, 1, 2, 3, 4) for second in range(0, 301, 30)], (330, 1, 2, 3))
     assert reason_for(5, discovered(1, 2, 3), absences, 330, policy=policy) == "max_prune"
 
 
-def test_two_who_were_off_in_turns_while_they_ran_are_proof_of_samples_for_a_day() -> None:
-    looks = ((0, 1, 2, 3, 4, 5), (5, 1, 2, 3, 4), (10, 1, 2, 3, 5), (15, 1, 2, 3, 4, 5))
-    absences = after(*looks)
+def test_running_members_that_disappear_in_turns_block_pruning_for_a_day() -> None:
+    polls = ((0, 1, 2, 3, 4, 5), (5, 1, 2, 3, 4), (10, 1, 2, 3, 5), (15, 1, 2, 3, 4, 5))
+    absences = after(*polls)
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20) == "samples"
     assert absences.absence(86400).samples
     assert not absences.absence(86400 + 16).samples
@@ -195,12 +193,12 @@ def test_two_who_were_off_in_turns_while_they_ran_are_proof_of_samples_for_a_day
         ),
     ],
 )
-def test_what_is_no_proof_of_samples(looks) -> None:
+def test_ordinary_list_changes_are_not_mistaken_for_sampling(looks) -> None:
     assert not after(*looks).absence(looks[-1][0]).samples
 
 
-def test_restarts_are_no_samples() -> None:
-    looking = Looking()
+def test_restarts_are_not_mistaken_for_sampling() -> None:
+    poller = Poller()
     for now, listed, alive in (
         (0, (1, 2, 3), (1, 2, 3)),
         (5, (1, 2), (1, 2)),
@@ -208,16 +206,16 @@ def test_restarts_are_no_samples() -> None:
         (15, (1, 3), (1, 3)),
         (20, (1, 2, 3), (1, 2, 3)),
     ):
-        looking.look(discovered(*listed), now, alive)
-    assert not looking.absences.absence(20).samples
+        poller.look(discovered(*listed), now, alive)
+    assert not poller.absences.absence(20).samples
 
 
-def test_whoever_says_that_the_list_is_whole_is_believed() -> None:
+def test_absent_for_zero_disables_sampling_detection() -> None:
     absences = after((0, 1, 2, 3, 4, 5), (5, 1, 2, 3, 4), (10, 1, 2, 3, 5), (15, 1, 2, 3, 4, 5), period=0.0)
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20, policy=AT_ONCE) == "not_desired"
 
 
-def test_two_answers_that_lack_nodes_of_each_other_are_samples_and_more_alone_is_none() -> None:
+def test_answers_are_samples_only_if_each_omits_a_node_of_the_other() -> None:
     assert samples_among([discovered(1, 2), discovered(1, 2, 3)]) is None
     assert samples_among([discovered(1, 2, 3), discovered(1, 2)]) is None
     union = samples_among([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
@@ -237,16 +235,16 @@ def test_two_answers_that_lack_nodes_of_each_other_are_samples_and_more_alone_is
         pytest.param(answered(2, 28, 1, 2), 30, True, id="with other nodes"),
         pytest.param(answered(302, 3000, 1), 3600, True, id="kept for an hour by one of many"),
         pytest.param(answered(2, 30, 1), 30, False, id="the same time to live"),
-        pytest.param(answered(2, 5, 1), 5, True, id="a short one, by a cache of half a minute"),
+        pytest.param(answered(2, 5, 1), 5, True, id="short TTL, assumed to come from a 30 s cache"),
         pytest.param(answered(26.6, 5, 1), 5, False, id="the same, later"),
         pytest.param(answered(0.2, 30, 1), 30, True, id="too soon to tell"),
-        pytest.param(answered(31, 30, 1), 30, False, id="once the first is over"),
+        pytest.param(answered(31, 30, 1), 30, False, id="after the first answer expired"),
         pytest.param(answered(302, 3600, 1), 3600, False, id="fetched just now"),
         pytest.param(answered(2, 20, 1, question="app.example.test AAAA"), 30, False, id="another question"),
         pytest.param(discovered(1), 30, False, id="no cache between"),
     ],
 )
-def test_an_answer_that_may_have_left_its_source_before_the_first_was_asked_for(again, longest, older) -> None:
+def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
     caches, first = Caches(), answered(0, 30, 1)
     for one in (answered(-9999, longest, 1), first, again):
         caches.saw(one.answers)
@@ -256,35 +254,35 @@ def test_an_answer_that_may_have_left_its_source_before_the_first_was_asked_for(
 @pytest.mark.parametrize(
     ("ttl", "longest", "seen", "older"),
     [
-        pytest.param(30, 300, 3600, True, id="BIND and Unbound give the old list for half a minute"),
-        pytest.param(0, 5, 3600, True, id="CoreDNS for no time"),
-        pytest.param(0, 0, 3600, False, id="the zone itself says so, as Consul does"),
-        pytest.param(60, 300, 3600, False, id="more than anything that has expired gets"),
-        pytest.param(30, 300, 90000, False, id="the zone got a shorter one a day ago"),
+        pytest.param(30, 300, 3600, True, id="BIND and Unbound serve stale records with TTL 30"),
+        pytest.param(0, 5, 3600, True, id="CoreDNS serves stale records with TTL 0"),
+        pytest.param(0, 0, 3600, False, id="the zone has TTL 0, as in Consul"),
+        pytest.param(60, 300, 3600, False, id="TTL too long for a stale record"),
+        pytest.param(30, 300, 90000, False, id="TTL was lowered a day ago"),
     ],
 )
-def test_a_short_time_to_live_that_does_not_change_may_be_that_of_expired_records(ttl, longest, seen, older) -> None:
+def test_short_constant_ttl_is_treated_as_possibly_stale(ttl, longest, seen, older) -> None:
     caches, first, again = Caches(), answered(0, ttl, 1), answered(2, ttl, 1)
     for one in (first, answered(-seen, longest, 1), again):
         caches.saw(one.answers)
     assert caches.may_be_older(again.answers, first.answers) == older
 
 
-def test_one_whose_time_to_live_is_not_known_counts_half_a_minute_at_least() -> None:
-    """Two caches behind one address, as the two replicas of a cluster's DNS."""
+def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
+    """Two caches share one address, like the two replicas of a Kubernetes DNS service."""
     caches, first, again = Caches(), answered(0, 10, 1), answered(2, 25, 1)
     caches.saw(first.answers)
     caches.saw(again.answers)
     assert caches.may_be_older(again.answers, first.answers)
 
 
-def test_the_next_answer_is_asked_for_when_it_can_be_another_one() -> None:
+def test_next_query_waits_until_a_fresh_answer_is_possible() -> None:
     first = answered(0, 30, 1)
     assert pause_until_fresh(answered(0.2, 30, 1), first) == pytest.approx(1.8)
     assert pause_until_fresh(answered(2, 28, 1), first) == 28.5
 
 
-def test_who_runs_by_the_word_of_a_second_witness_is_not_missing() -> None:
+def test_member_found_by_the_cross_check_is_not_pruned() -> None:
     discovery = dataclasses.replace(discovered(1, 2, 3, 4), still_running=names(5))
     found = plan(discovery, FIVE, AT_ONCE, EXCLUSIVE)
     assert [(action.node, action.reason) for action in found.refusals] == [(name(5), "still_running")]
@@ -294,15 +292,12 @@ def test_who_runs_by_the_word_of_a_second_witness_is_not_missing() -> None:
     ("observation", "allow_empty", "converged"),
     [(FIVE, False, False), (mesh(), False, False), (mesh(), True, True), (FIVE, True, False)],
 )
-def test_an_empty_list_is_whole_only_where_it_may_be_empty_and_nobody_is_there(
-    observation, allow_empty, converged
-) -> None:
-    """D7"""
+def test_empty_discovery_converges_only_with_allow_empty_and_no_members(observation, allow_empty, converged) -> None:
     found = plan(discovered(), observation, dataclasses.replace(AT_ONCE, allow_empty=allow_empty), EXCLUSIVE)
     assert found.converged == converged
     assert bool(found.doubts) != converged
 
 
-def test_a_policy_without_any_looks_prunes_nobody_whose_absence_takes_time() -> None:
+def test_member_is_not_pruned_without_poll_history_if_absence_is_required() -> None:
     found = plan(discovered(1, 2, 3, 4), FIVE, Policy(scope=("app@*",), absent_for_live=300.0), EXCLUSIVE)
     assert [action.reason for action in found.refusals] == ["not_yet"]

@@ -29,14 +29,14 @@ def without_link(observation, one, other):
     return Observation(views)
 
 
-def test_one_edge_joins_each_island_to_the_largest() -> None:
+def test_each_island_is_joined_to_the_largest_by_one_connect() -> None:
     found = plan(discovered(1, 2, 3, 4, 5, 6), mesh((1,), (2, 3), (4, 5, 6)), AT_ONCE, EXCLUSIVE)
     assert edges(found) == [(name(4), name(2)), (name(4), name(1))]
     assert found.islands == ((name(4), name(5), name(6)), (name(2), name(3)), (name(1),))
 
 
 @pytest.mark.parametrize("count", [7, 10])
-def test_without_transitivity_every_pair_is_linked_once_and_the_calls_are_spread(count) -> None:
+def test_pairwise_plan_links_every_pair_once_and_spreads_the_calls(count) -> None:
     found = plan(discovered(*range(count)), mesh(*((n,) for n in range(count))), AT_ONCE, PAIRWISE)
     pairs = count * (count - 1) // 2
     assert len({frozenset(edge) for edge in edges(found)}) == len(found.connects) == pairs
@@ -45,12 +45,12 @@ def test_without_transitivity_every_pair_is_linked_once_and_the_calls_are_spread
     assert max(calls.values()) - min(calls.values()) <= 1
 
 
-def test_a_link_that_one_end_denies_is_made_by_that_end() -> None:
+def test_one_sided_link_is_made_by_the_end_that_lacks_it() -> None:
     views = {name(1): View(name(1), names(2)), name(2): View(name(2), frozenset())}
     assert edges(plan(discovered(1, 2), Observation(views), AT_ONCE, PAIRWISE)) == [(name(2), name(1))]
 
 
-def test_no_link_is_added_alone_inside_an_island_that_prevents_partitions() -> None:
+def test_exclusive_mesh_repairs_a_missing_link_by_rejoin() -> None:
     found = plan(discovered(1, 2, 3, 4, 5), without_link(mesh((1, 2, 3, 4, 5)), 4, 5), AT_ONCE, EXCLUSIVE)
     assert [(action.node, action.rejoin) for action in found.connects] == [(name(5), True)]
     assert edges(plan(discovered(1, 2, 3, 4, 5), without_link(mesh((1, 2, 3, 4, 5)), 4, 5), AT_ONCE, TRANSITIVE)) == [
@@ -58,7 +58,7 @@ def test_no_link_is_added_alone_inside_an_island_that_prevents_partitions() -> N
     ]
 
 
-def test_a_full_view_is_not_whole_while_global_is_not_synchronised() -> None:
+def test_fully_linked_but_unsynchronised_node_rejoins() -> None:
     observation = mesh((1, 2, 3, 4), synced=True)
     views = dict(observation.views)
     views[name(3)] = dataclasses.replace(views[name(3)], synced=frozenset())
@@ -66,25 +66,27 @@ def test_a_full_view_is_not_whole_while_global_is_not_synchronised() -> None:
     assert [(action.node, action.rejoin) for action in found.connects] == [(name(3), True)]
 
 
-def test_who_rejoined_lately_in_vain_is_not_torn_out_again() -> None:
+def test_rejoin_is_refused_if_a_recent_rejoin_did_not_help() -> None:
     observation = without_link(mesh((1, 2, 3, 4, 5), synced=True), 4, 5)
-    lately = dataclasses.replace(observation.views[name(4)], rejoined=True)
-    found = plan(discovered(1, 2, 3, 4, 5), Observation({**observation.views, name(4): lately}), AT_ONCE, EXCLUSIVE)
+    rejoined_view = dataclasses.replace(observation.views[name(4)], rejoined=True)
+    found = plan(
+        discovered(1, 2, 3, 4, 5), Observation({**observation.views, name(4): rejoined_view}), AT_ONCE, EXCLUSIVE
+    )
     assert not found.connects
     assert [(action.node, action.reason) for action in found.refusals] == [(name(5), "unsteady")]
     assert f"{name(4)} left and rejoined within the last 10 minutes" in found.refusals[0].detail
 
 
 @pytest.mark.parametrize("rules", [EXCLUSIVE, PAIRWISE])
-def test_while_one_is_busy_nobody_leaves_and_rejoins(rules) -> None:
+def test_no_node_rejoins_while_a_member_is_busy(rules) -> None:
     observation = without_link(mesh((1, 2, 3, 4, 5, 6)), 5, 6)
     slow = dataclasses.replace(observation.views[name(2)], synced=frozenset(), busy="`global`")
     found = plan(discovered(1, 2, 3, 4, 5, 6), Observation({**observation.views, name(2): slow}), AT_ONCE, rules)
     assert not any(action.rejoin for action in found.connects)
-    assert f"`global` of {name(2)} does not answer" in found.refusals[0].detail
+    assert f"`global` on {name(2)} is busy" in found.refusals[0].detail
 
 
-def test_most_of_an_island_is_never_told_to_rejoin() -> None:
+def test_majority_of_an_island_is_never_made_to_rejoin() -> None:
     views = {name(n): View(name(n), names(1, 2, 3, 4, 5) - {name(n)}, frozenset()) for n in range(1, 6)}
     found = plan(discovered(1, 2, 3, 4, 5), Observation(views), AT_ONCE, EXCLUSIVE)
     assert not found.connects
@@ -101,19 +103,19 @@ def test_terminating_and_not_ready_nodes_are_not_connected() -> None:
     assert edges(plan(discovery, observation, included, EXCLUSIVE)) == [(name(1), name(2)), (name(1), name(4))]
 
 
-def test_a_member_that_is_stopping_is_neither_hub_nor_connected() -> None:
+def test_stopping_member_is_not_connected_or_used_to_connect_others() -> None:
     observation = mesh((1,), (2,))
     views = {**observation.views, name(1): View(name(1), frozenset(), stopping=True)}
     assert not plan(discovered(1, 2), Observation(views), AT_ONCE, EXCLUSIVE).connects
 
 
-def test_who_is_out_of_our_reach_may_be_in_a_members_reach() -> None:
+def test_node_unreachable_from_the_controller_is_connected_through_members() -> None:
     refused = Observation(mesh((1, 2)).views, {name(3): Unreachable("connection refused")})
     assert edges(plan(discovered(1, 2, 3), refused, AT_ONCE, EXCLUSIVE)) == [(name(1), name(3))]
     assert edges(plan(discovered(1, 2, 3), refused, AT_ONCE, PAIRWISE)) == [(name(1), name(3)), (name(2), name(3))]
 
 
-def test_a_frozen_node_is_not_worth_a_members_time() -> None:
+def test_connect_of_an_unresponsive_node_is_refused() -> None:
     frozen = Observation(mesh((1, 2)).views, {name(3): Unreachable("it said nothing", silent=True)})
     for rules in (EXCLUSIVE, TRANSITIVE, PAIRWISE):
         found = plan(discovered(1, 2, 3), frozen, AT_ONCE, rules)
@@ -123,14 +125,14 @@ def test_a_frozen_node_is_not_worth_a_members_time() -> None:
         ]
 
 
-def test_the_end_that_answers_has_the_word_on_a_link() -> None:
+def test_link_to_an_unresponsive_node_counts_if_the_other_end_lists_it() -> None:
     views = {name(n): View(name(n), names(1, 2, 3) - {name(n)}) for n in (1, 2)}
     silent = Observation(views, {name(3): Unreachable("it said nothing", silent=True)})
     for rules in (EXCLUSIVE, TRANSITIVE, PAIRWISE):
         assert plan(discovered(1, 2, 3), silent, AT_ONCE, rules).converged
 
 
-def test_a_member_of_whom_only_some_hear_cannot_be_mended_from_here() -> None:
+def test_partly_linked_unreachable_node_cannot_rejoin_an_exclusive_mesh() -> None:
     views = {name(1): View(name(1), names(2, 3)), name(2): View(name(2), names(1))}
     observation = Observation(views, {name(3): Unreachable("no route")})
     found = plan(discovered(1, 2, 3), observation, AT_ONCE, EXCLUSIVE)
@@ -138,16 +140,16 @@ def test_a_member_of_whom_only_some_hear_cannot_be_mended_from_here() -> None:
     assert edges(plan(discovered(1, 2, 3), observation, AT_ONCE, TRANSITIVE)) == [(name(2), name(3))]
 
 
-def test_a_stray_that_is_pruned_holds_no_island_together() -> None:
+def test_member_being_pruned_does_not_count_as_a_bridge_between_islands() -> None:
     views = {name(1): View(name(1), names(9)), name(2): View(name(2), names(9)), name(9): View(name(9), names(1, 2))}
     found = plan(discovered(1, 2), Observation(views), AT_ONCE, EXCLUSIVE)
     assert [action.node for action in found.prunes] == [name(9)]
     assert [(action.observer, action.node, action.rejoin) for action in found.connects] == [(name(1), name(2), False)]
 
 
-def test_nobody_answers() -> None:
-    nobody = Observation({}, {name(n): Unreachable("down") for n in (1, 2)})
-    found = plan(discovered(1, 2), nobody, AT_ONCE, EXCLUSIVE)
+def test_nothing_is_connected_if_no_node_responds() -> None:
+    all_down = Observation({}, {name(n): Unreachable("down") for n in (1, 2)})
+    found = plan(discovered(1, 2), all_down, AT_ONCE, EXCLUSIVE)
     assert not found.connects
     assert not found.converged
 
@@ -164,7 +166,7 @@ def test_nobody_answers() -> None:
     ],
 )
 def test_a_thousand_nodes_are_planned_within_a_second_or_two(rules, islands, connects) -> None:
-    """Where each link is a call of its own, a quarter of a million of them."""
+    """With pairwise rules the plan has a quarter of a million connects."""
     members = [names(*range(first, 1000, islands)) for first in range(islands)]
     views = {node: View(node, island - {node}, island - {node}) for island in members for node in island}
     discovery, observation = discovered(*range(1000)), Observation(views)

@@ -34,33 +34,33 @@ def with_views(observation, *views, unreachable=None):
 
 
 def split(*islands):
-    """One cluster whose parts report one another as down."""
-    everyone = names(*(number for island in islands for number in island))
+    """Build one cluster whose parts report each other as down."""
+    all_nodes = names(*(number for island in islands for number in island))
     return Observation(
         {
-            name(number): View(name(number), everyone - {name(number)}, down=everyone - names(*island))
+            name(number): View(name(number), all_nodes - {name(number)}, down=all_nodes - names(*island))
             for island in islands
             for number in island
         }
     )
 
 
-def test_blank_nodes_join_the_cluster_that_there_is_all_from_one_member() -> None:
+def test_empty_nodes_join_the_existing_cluster_through_one_member() -> None:
     found = planned(discovered(1, 2, 3, 4), mesh((1,), (2, 3), (4,)))
     assert edges(found) == [(name(2), name(1)), (name(2), name(4))]
 
 
-def test_a_new_cluster_is_formed_from_the_first_of_its_nodes() -> None:
+def test_new_cluster_is_formed_around_the_first_node() -> None:
     found = planned(discovered(1, 2, 3), mesh((1,), (2,), (3,)))
     assert edges(found) == [(name(1), name(2)), (name(1), name(3))]
 
 
-def test_the_one_node_that_holds_data_is_the_cluster() -> None:
+def test_empty_nodes_join_the_only_node_that_holds_data() -> None:
     observation = with_views(mesh((1,), (2,), (3,)), View(name(2), frozenset(), holds=DATA))
     assert edges(planned(discovered(1, 2, 3), observation)) == [(name(2), name(1)), (name(2), name(3))]
 
 
-def test_two_lone_nodes_that_hold_data_stay_apart_and_nobody_joins_either() -> None:
+def test_no_node_joins_if_two_separate_nodes_hold_data() -> None:
     found = planned(
         discovered(1, 2, 3),
         with_views(mesh((1,)), *(View(name(n), frozenset(), holds=DATA) for n in (2, 3))),
@@ -76,14 +76,14 @@ def test_a_node_that_holds_data_does_not_join_a_larger_cluster() -> None:
     assert "passwd" in found.refusals[0].detail
 
 
-def test_a_smaller_cluster_is_not_merged_and_blank_nodes_join_the_larger() -> None:
+def test_smaller_cluster_is_not_merged_and_empty_nodes_join_the_larger() -> None:
     found = planned(discovered(1, 2, 3, 4, 5, 6), mesh((1, 2), (3, 4, 5), (6,)))
     assert edges(found) == [(name(3), name(6))]
     assert refused(found) == dict.fromkeys(names(1, 2), "split")
     assert all("another cluster" in action.detail for action in found.refusals)
 
 
-def test_where_two_clusters_are_of_one_size_nobody_moves() -> None:
+def test_no_node_joins_if_two_clusters_have_the_same_size() -> None:
     found = planned(discovered(1, 2, 3, 4, 5), mesh((1, 2), (3, 4), (5,)))
     assert (edges(found), refused(found)) == ([], dict.fromkeys(names(1, 2, 3, 4, 5), "split"))
 
@@ -91,20 +91,20 @@ def test_where_two_clusters_are_of_one_size_nobody_moves() -> None:
 @pytest.mark.parametrize(
     "islands", [((1,), (2,)), ((1,), (2,), (3,)), ((1, 2), (3,)), ((1, 2), (3, 4)), ((1, 2, 3), (4,))]
 )
-def test_a_partition_is_told_of_all_its_members_and_nobody_joins(islands) -> None:
-    """E2, with a blank node beside it."""
+def test_partition_is_reported_for_all_members_and_blocks_joins(islands) -> None:
+    """Node 9 is an empty node that would otherwise join."""
     numbers = [number for island in islands for number in island]
     found = planned(discovered(*numbers, 9), with_views(split(*islands), View(name(9), frozenset())))
     assert (edges(found), refused(found)) == ([], dict.fromkeys(names(*numbers, 9), "partitioned"))
     assert len(found.islands) == len(islands) + 1
-    told = {action.node: action.detail for action in found.refusals}
+    details = {action.node: action.detail for action in found.refusals}
     first, second = name(islands[0][0]), name(islands[1][0])
-    assert f"it and {second} {DISAGREE}: stop all members but the one" in told[first]
-    assert told[name(9)] == f"no node joins as long as {first} and {second} {DISAGREE}"
+    assert f"{second} {DISAGREE}. Stop all members except" in details[first]
+    assert f"no node joins while {first} and {second} {DISAGREE}" in details[name(9)]
 
 
-def test_a_member_that_only_the_parts_of_a_partition_call_dead_is_not_taken_off() -> None:
-    """E2: each part calls everyone else dead, so that their word on the one who does not answer is worth nothing."""
+def test_member_reported_dead_during_a_partition_is_not_pruned() -> None:
+    """Each side reports all other nodes as dead, so its report on the unreachable member proves nothing."""
     apart = without(split((1,), (2,), (3,)), 3)
     assert {action.node: action.reason for action in planned(discovered(1, 2), apart).refusals} == dict.fromkeys(
         names(1, 2, 3), "partitioned"
@@ -123,90 +123,90 @@ def test_a_member_that_only_the_parts_of_a_partition_call_dead_is_not_taken_off(
                 View(name(2), names(1, 3), down=names(3)),
                 View(name(3), names(1, 2), down=names(2)),
             ),
-            id="a third one links them",
+            id="a third member is linked to both",
         ),
-        pytest.param((View(name(2), names(3)), View(name(3), names(2), down=names(2))), id="by the word of one"),
-        pytest.param((View(name(2), names(3)), View(name(3), names(1, 2))), id="they list others"),
-        pytest.param((View(name(2), names(1)), View(name(3), names(1, 2))), id="one was taken off on one side"),
+        pytest.param(
+            (View(name(2), names(3)), View(name(3), names(2), down=names(2))), id="only one reports the other down"
+        ),
+        pytest.param((View(name(2), names(3)), View(name(3), names(1, 2))), id="their member lists differ"),
+        pytest.param((View(name(2), names(1)), View(name(3), names(1, 2))), id="one side has removed a member"),
     ],
 )
 def test_members_that_do_not_agree_are_partitioned(views) -> None:
-    """E2"""
     found = planned(discovered(1, 2, 3), with_views(mesh(), *views))
     assert edges(found) == []
     assert {name(2), name(3)} <= refused(found).keys()
     assert {refused(found)[node] for node in names(2, 3)} == {"partitioned"}
 
 
-def test_who_is_stopping_or_has_lost_its_list_makes_no_partition() -> None:
-    """E2: they are told apart from a member on the other side by a list of their own."""
+def test_stopping_member_or_lost_member_list_is_not_a_partition() -> None:
+    """A member on the other side of a partition would be running and have its own member list."""
     stopping = View(name(3), names(1, 2), down=names(1, 2), stopping=True)
-    seen = seen_down(mesh((1, 2, 3)), 3)
-    assert planned(discovered(1, 2, 3), with_views(seen, stopping)).refusals == ()
-    assert edges(planned(discovered(1, 2, 3), with_views(seen, View(name(3), frozenset())))) == [(name(1), name(3))]
+    observed = seen_down(mesh((1, 2, 3)), 3)
+    assert planned(discovered(1, 2, 3), with_views(observed, stopping)).refusals == ()
+    assert edges(planned(discovered(1, 2, 3), with_views(observed, View(name(3), frozenset())))) == [(name(1), name(3))]
 
 
-def test_a_prune_says_that_what_the_node_has_stored_has_to_go() -> None:
-    """E3"""
+def test_prune_advises_deleting_the_database_if_the_node_could_return() -> None:
     comes_back = dataclasses.replace(JOINS_ALONE, comes_back=True)
-    for rules, told in ((JOINS_ALONE, False), (comes_back, True)):
+    for rules, has_advice in ((JOINS_ALONE, False), (comes_back, True)):
         (prune,) = plan(discovered(1, 2), seen_down(mesh((1, 2, 3)), 3), AT_ONCE, rules).prunes
-        assert ("delete its database before it is started again" in prune.detail) is told
+        assert ("Delete its database" in prune.detail) is has_advice
 
 
-def test_ends_that_disagree_are_given_time() -> None:
+def test_one_sided_link_is_refused_as_unsteady() -> None:
     views = (View(name(1), names(2)), View(name(2), frozenset()))
     found = planned(discovered(1, 2), with_views(mesh(), *views))
     assert (edges(found), refused(found)) == ([], {name(2): "unsteady"})
 
 
-def test_a_node_that_lost_what_it_knew_joins_again() -> None:
+def test_member_that_lost_its_list_and_data_joins_again() -> None:
     observation = with_views(seen_down(mesh((1, 2, 3)), 3), View(name(3), frozenset()))
     assert edges(planned(discovered(1, 2, 3), observation)) == [(name(1), name(3))]
     of_two = with_views(seen_down(mesh((1, 2)), 2), View(name(2), frozenset()))
     assert edges(planned(discovered(1, 2), of_two)) == [(name(1), name(2))]
 
 
-def test_a_node_that_lost_its_list_and_kept_its_data_does_not() -> None:
+def test_member_that_lost_its_list_but_kept_its_data_does_not_join() -> None:
     observation = with_views(seen_down(mesh((1, 2, 3)), 3), View(name(3), frozenset(), holds=DATA))
     found = planned(discovered(1, 2, 3), observation)
     assert (edges(found), refused(found)) == ([], {name(3): "data"})
 
 
-def test_a_dead_member_that_is_listed_and_desired_is_kept_and_nothing_is_outstanding() -> None:
+def test_dead_desired_member_needs_no_action() -> None:
     found = planned(discovered(1, 2, 3), seen_down(mesh((1, 2, 3)), 3))
     assert found.actions == ()
     assert found.converged
 
 
-def test_a_dead_node_that_nobody_lists_is_told() -> None:
+def test_unreachable_node_that_is_not_a_member_is_refused() -> None:
     found = planned(discovered(1, 2, 3), without(mesh((1, 2), (3,)), 3))
     assert (edges(found), refused(found)) == ([], {name(3): "no_answer"})
-    nobody = planned(discovered(1, 2), without(mesh((1,), (2,)), 1, 2))
-    assert (edges(nobody), refused(nobody)) == ([], dict.fromkeys(names(1, 2), "no_answer"))
+    all_down = planned(discovered(1, 2), without(mesh((1,), (2,)), 1, 2))
+    assert (edges(all_down), refused(all_down)) == ([], dict.fromkeys(names(1, 2), "no_answer"))
 
 
-def test_a_new_cluster_is_not_formed_beside_a_node_that_may_be_the_cluster() -> None:
+def test_new_cluster_is_not_formed_while_a_node_is_unreachable() -> None:
     found = planned(discovered(1, 2, 3), without(mesh((1,), (2,), (3,)), 3))
     assert (edges(found), refused(found)) == ([], {name(2): "unseen", name(3): "no_answer"})
     leaving = Discovery.complete([*discovered(1, 2).nodes, Node(name(3), state="terminating")])
     assert edges(planned(leaving, without(mesh((1,), (2,), (3,)), 3))) == [(name(1), name(2))]
 
 
-def test_nobody_joins_the_smaller_part_of_a_split_whose_larger_part_is_out_of_sight() -> None:
+def test_no_node_joins_a_minority_whose_majority_is_unreachable() -> None:
     observation = seen_down(mesh((1, 2, 3), (4,)), 2, 3)
     found = planned(discovered(1, 2, 3, 4), observation)
     assert (edges(found), refused(found)) == ([], {name(4): "split"})
     assert edges(planned(discovered(1, 2, 3, 4), seen_down(mesh((1, 2, 3), (4,)), 3))) == [(name(1), name(4))]
 
 
-def test_dead_strays_are_taken_off_by_one_member_and_are_then_no_obstacle() -> None:
+def test_dead_undesired_members_are_pruned_and_do_not_block_joins() -> None:
     found = planned(discovered(1, 4), seen_down(mesh((1, 2, 3), (4,)), 2, 3))
     assert [(action.observer, action.node) for action in found.prunes] == [(name(1), name(2)), (name(1), name(3))]
     assert edges(found) == [(name(1), name(4))]
 
 
-def test_a_live_stray_is_kept_from_harm_unless_the_policy_says_so_and_leaves_by_itself() -> None:
+def test_live_undesired_member_leaves_only_with_prune_live() -> None:
     found = planned(discovered(1, 2), mesh((1, 2, 3)))
     assert (found.prunes, refused(found)) == ((), {name(3): "prune_live"})
     allowed = dataclasses.replace(AT_ONCE, prune_live=True)
@@ -215,24 +215,24 @@ def test_a_live_stray_is_kept_from_harm_unless_the_policy_says_so_and_leaves_by_
     ]
 
 
-def test_nobody_leaves_if_all_who_have_something_are_to_go() -> None:
+def test_prune_is_refused_if_all_holders_of_some_data_would_leave() -> None:
     def refusals(observation, *desired, accept_loss=()):
         rules = dataclasses.replace(JOINS_ALONE, accept_loss=accept_loss)
         return refused(plan(discovered(*desired), observation, dataclasses.replace(AT_ONCE, prune_live=True), rules))
 
-    everyone = mesh((1, 2, 3, 4))
+    all_nodes = mesh((1, 2, 3, 4))
     rare = frozenset((name(number), "table:archive") for number in (3, 4))
-    holder = dataclasses.replace(everyone.views[name(4)], rare=rare)
-    seen = with_views(everyone, holder)
-    assert refusals(seen, 1, 2, 3) == refusals(seen, 3, 4) == {}
-    assert refusals(seen, 1, 2) == dict.fromkeys(names(3, 4), "last_copy")
-    assert refusals(seen, 1, 2, accept_loss=("table:*",)) == {}
-    assert refusals(with_views(seen_down(everyone, 3), dataclasses.replace(holder, down=names(3))), 1, 2, 3) == {
+    holder = dataclasses.replace(all_nodes.views[name(4)], rare=rare)
+    observed = with_views(all_nodes, holder)
+    assert refusals(observed, 1, 2, 3) == refusals(observed, 3, 4) == {}
+    assert refusals(observed, 1, 2) == dict.fromkeys(names(3, 4), "last_copy")
+    assert refusals(observed, 1, 2, accept_loss=("table:*",)) == {}
+    assert refusals(with_views(seen_down(all_nodes, 3), dataclasses.replace(holder, down=names(3))), 1, 2, 3) == {
         name(4): "last_copy"
     }
 
 
-def test_members_that_are_not_ready_or_stopping_are_no_source() -> None:
+def test_stopping_or_not_ready_nodes_take_no_part_in_joins() -> None:
     stopping = with_views(mesh((1, 2), (3,)), View(name(1), names(2), stopping=True))
     assert edges(planned(discovered(1, 2, 3), stopping)) == [(name(2), name(3))]
     both = with_views(stopping, View(name(2), names(1), stopping=True))

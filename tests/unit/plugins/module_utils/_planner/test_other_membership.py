@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where members keep a table of their own, links are no membership (H1, H2)."""
+"""Link drivers on nodes that keep their own member table, where links do not determine membership."""
 
 from __future__ import annotations
 
@@ -45,10 +45,10 @@ def refused(planned):
 
 @pytest.mark.parametrize("table", [RABBIT, SHARED])
 @pytest.mark.parametrize("rules", ALL_RULES)
-@pytest.mark.parametrize("who", [1, 3], ids=["one that stays", "the one that goes"])
-def test_nobody_leaves_by_link_where_one_member_has_a_table(table, rules, who) -> None:
-    """H1: one member's word is enough for the whole mesh, also with a fence."""
-    observation = with_tables(mesh((1, 2, 3), synced=True), {who: table})
+@pytest.mark.parametrize("owner", [1, 3], ids=["desired member", "undesired member"])
+def test_no_member_is_disconnected_if_any_member_has_a_table(table, rules, owner) -> None:
+    """One member's report applies to the whole mesh, even with ``policy.fence``."""
+    observation = with_tables(mesh((1, 2, 3), synced=True), {owner: table})
     for policy in (AT_ONCE, replace(AT_ONCE, fence=True)):
         planned = plan(discovered(1, 2), observation, policy, replace(rules, leaves_itself=policy.fence))
         assert refused(planned) == [("prune", name(3), "other_membership")]
@@ -56,7 +56,7 @@ def test_nobody_leaves_by_link_where_one_member_has_a_table(table, rules, who) -
         assert not planned.converged
 
 
-def test_a_stray_that_does_not_answer_is_not_dropped_either() -> None:
+def test_unresponsive_undesired_member_is_not_disconnected_if_there_is_a_table() -> None:
     observation = with_tables(mesh((1, 2, 3)), {1: RABBIT})
     views = {key: view for key, view in observation.views.items() if key != name(3)}
     silent = Observation(views, {name(3): Unreachable("said nothing", silent=True)})
@@ -66,7 +66,7 @@ def test_a_stray_that_does_not_answer_is_not_dropped_either() -> None:
 
 @pytest.mark.parametrize("rules", ALL_RULES)
 def test_rabbitmq_is_not_connected_by_link(rules) -> None:
-    """H2: neither islands, nor a link that is missing inside one, nor a node that only members can reach."""
+    """This covers separate islands and a node that only the members can reach."""
     apart = with_tables(mesh((1,), (2,), (3,), synced=True), {2: RABBIT})
     planned = plan(discovered(1, 2, 3, 4), apart, AT_ONCE, rules)
     assert not planned.connects
@@ -75,7 +75,7 @@ def test_rabbitmq_is_not_connected_by_link(rules) -> None:
     assert len(planned.islands) == 3
 
 
-def test_with_mnesia_nodes_are_connected_but_nobody_leaves_to_rejoin() -> None:
+def test_mnesia_allows_connects_but_not_rejoins() -> None:
     apart = with_tables(mesh((1, 2), (3,), synced=True), {1: SHARED})
     planned = plan(discovered(1, 2, 3), apart, AT_ONCE, EXCLUSIVE)
     assert [(action.observer, action.node, action.rejoin) for action in planned.connects] == [(name(1), name(3), False)]
@@ -87,24 +87,23 @@ def test_with_mnesia_nodes_are_connected_but_nobody_leaves_to_rejoin() -> None:
     planned = plan(discovered(1, 2, 3), Observation(lacking), AT_ONCE, EXCLUSIVE)
     assert refused(planned) == [("connect", name(2), "other_membership")]
     assert not planned.connects
-    # A mesh that is about to complete itself is waited for all the same.
+    # The run still waits, because the mesh may be about to complete itself.
     assert not _is_settled(planned)
 
 
 @pytest.mark.parametrize("table", [RABBIT, SHARED])
-def test_a_whole_mesh_is_no_whole_cluster(table) -> None:
-    """H2: nothing is outstanding, and it is not called whole."""
+def test_full_mesh_with_a_member_table_is_not_converged(table) -> None:
     planned = plan(discovered(1, 2), with_tables(mesh((1, 2)), {2: table}), AT_ONCE, TRANSITIVE)
     assert not planned.actions
     assert not planned.converged
     (reason,) = planned.doubts
-    assert f"{table.system.name} keeps a member table of its own on {name(2)}" in reason
-    # It parts a RabbitMQ cluster, and is no way out of there.
+    assert f"{table.system.name} keeps its own member table on {name(2)}" in reason
+    # mesh_only would partition a RabbitMQ cluster, so it must not be advised there.
     assert ("driver_config.mesh_only: true" in reason) == (table is SHARED)
 
 
 @pytest.mark.parametrize("option", ["connect", "disconnect", "list_nodes"])
-def test_each_function_of_the_users_own_stands_for_its_part(option) -> None:
+def test_custom_function_lifts_only_the_matching_refusal(option) -> None:
     rules = replace(TRANSITIVE, by_link=TRANSITIVE.by_link - {option})
     apart = with_tables(mesh((1, 9), (2,)), {1: RABBIT, 2: RABBIT})
     planned = plan(discovered(1, 2), apart, AT_ONCE, rules)
@@ -113,17 +112,17 @@ def test_each_function_of_the_users_own_stands_for_its_part(option) -> None:
     assert bool(planned.doubts) == (option != "list_nodes")
 
 
-def test_partitions_are_each_members_own_word() -> None:
+def test_partitions_are_reported_for_each_member() -> None:
     tables = {1: TableReport(RABBITMQ, names(2)), 2: TableReport(RABBITMQ, None), 3: RABBIT, 4: SHARED}
     observation = with_tables(mesh((1, 2, 3, 4)), tables)
     planned = plan(discovered(1, 2, 3, 4), observation, AT_ONCE, TRANSITIVE)
     first, *partitions = planned.doubts
-    assert f"RabbitMQ keeps a member table of its own on {name(1)}, {name(2)}, {name(3)};" in first
+    assert f"RabbitMQ keeps its own member table on {name(1)}, {name(2)}, {name(3)};" in first
     assert partitions == [
-        f"RabbitMQ on {name(1)} reports that it is partitioned from {name(2)}: rabbitmqctl stop_app and start_app on "
-        "the side that may lose what it took in meanwhile",
+        f"RabbitMQ on {name(1)} reports that it is partitioned from {name(2)}: {RABBITMQ.to_heal}",
         f"RabbitMQ on {name(2)} did not report in time whether it is partitioned",
     ]
+    assert "rabbitmqctl stop_app" in partitions[0]
     lines = picture("queue", names(1, 2, 3, 4), observation)
     assert [line.split("  ")[-1] for line in lines if "@" in line] == [
         f"RabbitMQ, partitioned from {name(2)}",
@@ -133,7 +132,7 @@ def test_partitions_are_each_members_own_word() -> None:
     ]
 
 
-def test_without_a_table_all_is_as_it_was() -> None:
+def test_mesh_without_a_member_table_is_pruned_normally() -> None:
     planned = plan(discovered(1, 2), mesh((1, 2, 9), synced=True), AT_ONCE, EXCLUSIVE)
     assert planned.prunes
     assert not planned.doubts

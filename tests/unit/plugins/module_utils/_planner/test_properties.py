@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What holds for every discovery, every set of views and every policy."""
+"""Properties that hold for every discovery, observation and policy."""
 
 from __future__ import annotations
 
@@ -19,20 +19,20 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from .plans import EXCLUSIVE, JOINS_ALONE, PAIRWISE, TRANSITIVE
-from .worlds import LISTS, OBSTACLES, REAL_RULES, any_rules, real_rules, wild_worlds, worlds
+from .scenarios import OBSTACLES, REAL_RULES, SHARED_LIST_RULES, any_rules, arbitrary_scenarios, real_rules, scenarios
 
 
 @pytest.mark.parametrize("rules", REAL_RULES, ids=range(len(REAL_RULES)))
-def test_in_many_of_the_worlds_there_is_something_to_do(rules) -> None:
-    """Where nothing is done, what follows holds whatever the planner does."""
+def test_generated_scenarios_often_need_changes(rules) -> None:
+    """Without this, the properties below could hold just because the plans are empty."""
     found = []
 
     @settings(max_examples=100, derandomize=True, phases=[Phase.generate], database=None)
-    @given(worlds(st.just(rules)))
-    def look(world) -> None:
-        found.append(world.plan())
+    @given(scenarios(st.just(rules)))
+    def check(scenario) -> None:
+        found.append(scenario.plan())
 
-    look()
+    check()
     assert sum(bool(each.prunes) for each in found) >= 10
     assert sum(bool(each.connects) for each in found) >= 10
     assert any(each.prunes and each.connects for each in found)
@@ -40,23 +40,23 @@ def test_in_many_of_the_worlds_there_is_something_to_do(rules) -> None:
 
 
 @pytest.mark.parametrize("obstacle", OBSTACLES)
-def test_what_is_never_pruned(obstacle) -> None:
+def test_prunes_respect_every_safety_condition(obstacle) -> None:
     @settings(max_examples=settings().max_examples // 2)
-    @given(worlds(real_rules | any_rules, st.just(obstacle)))
-    def look(world) -> None:
-        check_prunes(world)
+    @given(scenarios(real_rules | any_rules, st.just(obstacle)))
+    def check(scenario) -> None:
+        check_prunes(scenario)
 
-    look()
-
-
-@given(wild_worlds(real_rules | any_rules))
-def test_what_is_never_pruned_whatever_the_members_say(world) -> None:
-    check_prunes(world)
+    check()
 
 
-def check_prunes(world) -> None:
-    discovery, observation, policy, rules, earlier, recently, absence = world
-    pruned = {action.node for action in world.plan().prunes}
+@given(arbitrary_scenarios(real_rules | any_rules))
+def test_prunes_respect_every_safety_condition_for_arbitrary_views(scenario) -> None:
+    check_prunes(scenario)
+
+
+def check_prunes(scenario) -> None:
+    discovery, observation, policy, rules, earlier, recently, absence = scenario
+    pruned = {action.node for action in scenario.plan().prunes}
     if not pruned:
         return
     assert not absence.samples
@@ -83,9 +83,9 @@ def check_prunes(world) -> None:
         assert pruned <= frozenset(observation.views) | down
 
 
-@given(worlds() | wild_worlds())
-def test_every_stray_gets_exactly_one_kind_of_decision(world) -> None:
-    discovery, observation, found = world.discovery, world.observation, world.plan()
+@given(scenarios() | arbitrary_scenarios())
+def test_every_undesired_member_gets_exactly_one_kind_of_decision(scenario) -> None:
+    discovery, observation, found = scenario.discovery, scenario.observation, scenario.plan()
     decided: dict[str, set[str]] = {}
     for action in found.actions:
         if action.node not in discovery.names:
@@ -95,9 +95,9 @@ def test_every_stray_gets_exactly_one_kind_of_decision(world) -> None:
     assert all(action.detail for action in found.actions)
 
 
-@given(worlds() | wild_worlds())
-def test_only_members_that_answer_are_called(world) -> None:
-    discovery, observation, found = world.discovery, world.observation, world.plan()
+@given(scenarios() | arbitrary_scenarios())
+def test_only_members_that_answer_are_called(scenario) -> None:
+    discovery, observation, found = scenario.discovery, scenario.observation, scenario.plan()
     for action in (*found.connects, *found.prunes):
         assert action.observer in observation.views
     for action in found.connects:
@@ -106,24 +106,24 @@ def test_only_members_that_answer_are_called(world) -> None:
         assert action.observer in discovery.names
 
 
-@given(worlds() | wild_worlds(), st.randoms(use_true_random=False))
-def test_the_order_of_the_inputs_does_not_matter(world, shuffler: random.Random) -> None:
-    nodes, views = list(world.discovery.nodes), list(world.observation.views.items())
+@given(scenarios() | arbitrary_scenarios(), st.randoms(use_true_random=False))
+def test_the_order_of_the_inputs_does_not_matter(scenario, shuffler: random.Random) -> None:
+    nodes, views = list(scenario.discovery.nodes), list(scenario.observation.views.items())
     shuffler.shuffle(nodes)
     shuffler.shuffle(views)
-    shuffled = dataclasses.replace(world.discovery, nodes=tuple(nodes))
-    again = Observation(dict(views), world.observation.unreachable)
-    assert world._replace(discovery=shuffled, observation=again).plan() == world.plan()
+    shuffled = dataclasses.replace(scenario.discovery, nodes=tuple(nodes))
+    again = Observation(dict(views), scenario.observation.unreachable)
+    assert scenario._replace(discovery=shuffled, observation=again).plan() == scenario.plan()
 
 
 FOUR_KINDS = st.sampled_from([EXCLUSIVE, TRANSITIVE, PAIRWISE, JOINS_ALONE])
 
 
-@given(worlds(FOUR_KINDS) | wild_worlds(FOUR_KINDS))
-def test_a_plan_that_worked_leaves_nothing_to_do(world) -> None:
-    discovery, observation, policy, rules = world[:4]
+@given(scenarios(FOUR_KINDS) | arbitrary_scenarios(FOUR_KINDS))
+def test_successful_plan_leaves_nothing_to_do(scenario) -> None:
+    discovery, observation, policy, rules = scenario[:4]
     policy = dataclasses.replace(policy, confirmations=1)
-    # What nobody can reach stays out, and a mesh that is mostly unsteady is left to itself: neither is done by a plan.
+    # A plan cannot connect unreachable nodes or repair a mostly unsynchronised mesh, so those cases are excluded.
     reachable = Observation(observation.views)
     first = plan(discovery, reachable, policy, rules)
     if any(action.refused == "connect" for action in first.refusals):
@@ -136,9 +136,11 @@ def test_a_plan_that_worked_leaves_nothing_to_do(world) -> None:
     assert not [action for action in again.prunes if action.node in pruned]
 
 
-@given(worlds(st.sampled_from([EXCLUSIVE, TRANSITIVE])) | wild_worlds(st.sampled_from([EXCLUSIVE, TRANSITIVE])))
-def test_the_edges_of_a_transitive_plan_reach_every_wanted_node_that_answers(world) -> None:
-    discovery, observation, policy, rules = world[:4]
+@given(
+    scenarios(st.sampled_from([EXCLUSIVE, TRANSITIVE])) | arbitrary_scenarios(st.sampled_from([EXCLUSIVE, TRANSITIVE]))
+)
+def test_transitive_plan_connects_every_responding_wanted_node(scenario) -> None:
+    discovery, observation, policy, rules = scenario[:4]
     found = plan(discovery, observation, policy, rules)
     after = rules.predict(found, observation)
     wanted = {
@@ -152,17 +154,18 @@ def test_the_edges_of_a_transitive_plan_reach_every_wanted_node_that_answers(wor
         assert any(wanted <= set(island) for island in islands(after.views, after.members | wanted))
 
 
-@given(worlds(st.sampled_from(LISTS)) | wild_worlds(st.sampled_from(LISTS)))
-def test_where_joining_deletes_only_a_node_that_knows_nobody_and_holds_nothing_joins(world) -> None:
-    discovery, observation, policy = world[:3]
-    # Nobody else is ever asked.
-    asked = {name: view for name, view in observation.views.items() if name in discovery.names or policy.in_scope(name)}
-    observation = dataclasses.replace(observation, views=asked)
-    found = world._replace(observation=observation).plan()
+@given(scenarios(st.sampled_from(SHARED_LIST_RULES)) | arbitrary_scenarios(st.sampled_from(SHARED_LIST_RULES)))
+def test_only_nodes_without_peers_and_data_join_if_joining_deletes_data(scenario) -> None:
+    discovery, observation, policy = scenario[:3]
+    # A driver queries only desired and in-scope nodes.
+    queried = {
+        name: view for name, view in observation.views.items() if name in discovery.names or policy.in_scope(name)
+    }
+    observation = dataclasses.replace(observation, views=queried)
+    found = scenario._replace(observation=observation).plan()
     joins = found.connects
-    assert len({action.observer for action in joins}) <= 1, "one source"
-    # Who is linked to nobody that is desired is not asked, and none of this topology's business; who is pruned is out
-    # before anybody joins.
+    assert len({action.observer for action in joins}) <= 1, "all nodes join through the same member"
+    # Nodes that are not linked to a desired node are outside the topology. Prunes happen before joins.
     staying = (observation.members | discovery.names) - {action.node for action in found.prunes}
     known = islands(observation.views, staying)
     parts = [part for part in known if discovery.names & frozenset(part)]
@@ -170,16 +173,15 @@ def test_where_joining_deletes_only_a_node_that_knows_nobody_and_holds_nothing_j
         view = observation.views[action.node]
         assert not view.peers
         assert not view.holds
-        assert (action.node,) in parts, "no member says that it is linked with it"
+        assert (action.node,) in parts, "no member reports a link to the node"
         assert action.observer not in {other.node for other in joins}
         (source,) = (part for part in parts if action.observer in part)
-        assert len(source) == max(map(len, parts)), "nobody joins the smaller part of a split"
+        assert len(source) == max(map(len, parts)), "no node joins the smaller part of a split"
 
 
-@given(worlds(st.sampled_from(LISTS)) | wild_worlds(st.sampled_from(LISTS)))
-def test_while_members_of_one_table_do_not_agree_nobody_joins_and_nobody_is_taken_off(world) -> None:
-    """E2"""
-    observation, found = world.observation, world.plan()
+@given(scenarios(st.sampled_from(SHARED_LIST_RULES)) | arbitrary_scenarios(st.sampled_from(SHARED_LIST_RULES)))
+def test_no_joins_or_prunes_while_members_disagree(scenario) -> None:
+    observation, found = scenario.observation, scenario.plan()
     agree = all(
         other.observer in one.linked and one.peers | {one.observer} == other.peers | {other.observer}
         for one, other in permutations([view for view in observation.views.values() if not view.stopping], 2)
@@ -188,8 +190,8 @@ def test_while_members_of_one_table_do_not_agree_nobody_joins_and_nobody_is_take
     assert agree or not (found.connects or found.prunes)
 
 
-@given(worlds(st.sampled_from(LISTS)) | wild_worlds(st.sampled_from(LISTS)))
-def test_where_one_prune_is_enough_no_island_is_told_twice(world) -> None:
-    parts = islands(world.observation.views, world.observation.members)
-    told = [(action.node, part) for action in world.plan().prunes for part in parts if action.observer in part]
-    assert len(told) == len(set(told))
+@given(scenarios(st.sampled_from(SHARED_LIST_RULES)) | arbitrary_scenarios(st.sampled_from(SHARED_LIST_RULES)))
+def test_spreading_prune_is_sent_once_per_island(scenario) -> None:
+    parts = islands(scenario.observation.views, scenario.observation.members)
+    calls = [(action.node, part) for action in scenario.plan().prunes for part in parts if action.observer in part]
+    assert len(calls) == len(set(calls))

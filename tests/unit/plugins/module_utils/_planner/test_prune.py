@@ -26,12 +26,12 @@ def refusals(*args, **kwargs):
 FIVE = mesh((1, 2, 3, 4, 5))
 
 
-def test_a_stray_that_can_leave_by_itself_is_its_own_observer() -> None:
+def test_member_that_must_leave_by_itself_is_its_own_observer() -> None:
     prunes = plan(discovered(1, 2, 3, 4), FIVE, AT_ONCE, EXCLUSIVE).prunes
     assert [(action.observer, action.node) for action in prunes] == [(name(5), name(5))]
 
 
-def test_elsewhere_everyone_who_lists_the_stray_drops_it() -> None:
+def test_pairwise_prune_is_sent_to_every_member_that_lists_the_node() -> None:
     prunes = plan(discovered(1, 2, 3, 4), FIVE, AT_ONCE, PAIRWISE).prunes
     assert [(action.observer, action.node) for action in prunes] == [(name(n), name(5)) for n in (1, 2, 3, 4)]
 
@@ -41,8 +41,8 @@ def test_nothing_is_planned_from_a_failed_discovery() -> None:
         plan(Discovery.failed(["NXDOMAIN"]), FIVE, AT_ONCE, EXCLUSIVE)
 
 
-def test_a_scope_that_follows_the_nodes_leaves_other_applications_alone() -> None:
-    """M5: api and worker are one mesh, and somebody's shell is in it too."""
+def test_scope_derived_from_nodes_excludes_other_applications() -> None:
+    """The nodes api and worker form one mesh, to which an operator's remote shell is also connected."""
     members = ["api@10.0.0.1", "api@10.0.0.2", "worker@10.0.0.3", "worker@10.0.0.4", "shell@10.0.0.5"]
     seen = Observation({one: View(one, frozenset(members) - {one}) for one in members})
     policy = dataclasses.replace(AT_ONCE, scope=(), scope_of_nodes=True)
@@ -83,12 +83,12 @@ def test_an_empty_discovery_prunes_only_when_the_policy_allows_it() -> None:
         ({"prune_live": False}, "prune_live"),
     ],
 )
-def test_the_policy_refuses(policy, reason) -> None:
+def test_each_policy_limit_refuses_with_its_own_reason(policy, reason) -> None:
     policy = dataclasses.replace(AT_ONCE, **policy)
     assert refusals(discovered(1, 2, 3, 4), FIVE, policy, EXCLUSIVE) == {name(5): reason}
 
 
-def test_a_source_that_cannot_list_everyone_prunes_only_when_the_policy_says_so() -> None:
+def test_unauthoritative_source_prunes_only_with_prune_unauthoritative() -> None:
     heard = Discovery.complete([Node(name(n)) for n in (1, 2, 3, 4)], authoritative=False)
     assert refusals(heard, FIVE, AT_ONCE, EXCLUSIVE) == {name(5): "unauthoritative"}
     allowed = dataclasses.replace(AT_ONCE, prune_unauthoritative=True)
@@ -112,21 +112,21 @@ def test_confirmations_are_complete_discoveries_in_a_row_that_miss_the_node() ->
     assert [action.node for action in plan(now, FIVE, policy, EXCLUSIVE, [listed, now, now]).prunes] == [name(5)]
 
 
-def test_above_max_prune_nothing_is_pruned_at_all() -> None:
+def test_nothing_is_pruned_if_max_prune_would_be_exceeded() -> None:
     policy = dataclasses.replace(AT_ONCE, max_prune="34%")
     assert refusals(discovered(1, 2, 3), FIVE, policy, EXCLUSIVE) == {name(4): "max_prune", name(5): "max_prune"}
 
 
-def test_max_prune_counts_what_was_pruned_lately() -> None:
+def test_max_prune_counts_recent_prunes() -> None:
     policy = dataclasses.replace(AT_ONCE, max_prune="1")
-    lately = frozenset([name(9)])
-    found = plan(discovered(1, 2, 3, 4), FIVE, policy, EXCLUSIVE, recently_pruned=lately)
+    recent = frozenset([name(9)])
+    found = plan(discovered(1, 2, 3, 4), FIVE, policy, EXCLUSIVE, recently_pruned=recent)
     assert [action.reason for action in found.refusals] == ["max_prune"]
-    assert "2 would go, 1 of them within the last 5 minutes, " in found.refusals[0].detail
+    assert all(fact in found.refusals[0].detail for fact in ("2 would be pruned", "1 pruned in the last 5 minutes"))
     assert not found.prunes
 
 
-def test_a_stray_that_takes_no_call_is_left_to_its_peers_but_counts() -> None:
+def test_unreachable_member_that_must_leave_by_itself_is_refused_but_counts_towards_max_prune() -> None:
     silent = {name(5): Unreachable("it said nothing", silent=True)}
     views = {key: view for key, view in FIVE.views.items() if key != name(5)}
     observation = Observation(views, silent)
@@ -139,22 +139,21 @@ def test_a_stray_that_takes_no_call_is_left_to_its_peers_but_counts() -> None:
 
 @pytest.mark.parametrize("rules", [PAIRWISE, TRANSITIVE, IRREVERSIBLE])
 @pytest.mark.parametrize("prune_live", [None, True, False])
-def test_whom_one_member_has_neither_in_nor_out_is_never_pruned(rules, prune_live) -> None:
-    """E5"""
+def test_member_with_an_unsynchronised_link_is_not_pruned(rules, prune_live) -> None:
     views = dict(FIVE.views)
     views[name(3)] = dataclasses.replace(views[name(3)], synced=names(1, 2, 4))
     policy = dataclasses.replace(AT_ONCE, prune_live=prune_live)
     assert refusals(discovered(1, 2, 3, 4), Observation(views), policy, rules) == {name(5): "unsteady"}
 
 
-def test_whom_a_mesh_has_not_finished_with_can_leave_it() -> None:
-    """There it says of itself that it leaves, and its links need not be whole for that."""
+def test_member_with_an_unsynchronised_link_can_leave_an_exclusive_mesh() -> None:
+    """The member leaves through a call on itself, which does not need its links to be complete."""
     views = dict(FIVE.views)
     views[name(3)] = dataclasses.replace(views[name(3)], synced=names(1, 2, 4))
     assert plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, EXCLUSIVE).prunes
 
 
-def test_a_node_out_of_scope_is_kept_and_is_no_reason_to_act() -> None:
+def test_out_of_scope_member_is_kept_and_cluster_is_converged() -> None:
     views = {**mesh((1, 2)).views}
     views[name(1)] = View(name(1), frozenset([name(2), "monitor@10.0.0.9"]))
     found = plan(discovered(1, 2), Observation(views), AT_ONCE, EXCLUSIVE)
@@ -165,7 +164,7 @@ def test_a_node_out_of_scope_is_kept_and_is_no_reason_to_act() -> None:
     assert found.islands == ((name(1), name(2)),)
 
 
-def test_a_stray_that_is_stopping_is_left_alone() -> None:
+def test_stopping_undesired_member_is_kept() -> None:
     views = {**FIVE.views, name(5): dataclasses.replace(FIVE.views[name(5)], stopping=True)}
     found = plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, EXCLUSIVE)
     assert [(action.kind, action.reason) for action in found.actions] == [("keep", "terminating")]
@@ -178,7 +177,7 @@ def test_a_desired_node_is_never_pruned_whatever_its_state(state) -> None:
     assert [(action.kind, action.node) for action in found.actions] == [("keep", name(5))]
 
 
-def test_where_a_disconnect_is_final_only_members_reported_down_are_pruned() -> None:
+def test_irreversible_rules_prune_only_members_reported_down() -> None:
     views = {key: dataclasses.replace(view, down=frozenset([name(5)])) for key, view in FIVE.views.items()}
     del views[name(5)]
     prunes = plan(discovered(1, 2, 3), Observation({**views}), AT_ONCE, IRREVERSIBLE)
@@ -186,7 +185,7 @@ def test_where_a_disconnect_is_final_only_members_reported_down_are_pruned() -> 
     assert {action.node: action.reason for action in prunes.refusals} == {name(4): "prune_live"}
 
 
-def test_a_node_that_was_pruned_and_still_answers_is_a_stranger() -> None:
+def test_pruned_node_that_still_responds_is_ignored() -> None:
     found = plan(discovered(1, 2, 3, 4), mesh((1, 2, 3, 4), (5,)), AT_ONCE, EXCLUSIVE)
     assert found.converged
     assert found.islands == ((name(1), name(2), name(3), name(4)),)
@@ -200,17 +199,17 @@ def test_prune_limit(max_prune, members, limit) -> None:
 
 
 @pytest.mark.parametrize(("answering", "pruned"), [((1,), []), ((1, 2), [name(9)]), ((1, 2, 3), [name(9)])])
-def test_who_is_cut_off_from_most_of_the_others_calls_nobody_dead(answering, pruned) -> None:
+def test_dead_member_is_pruned_only_if_a_majority_responds(answering, pruned) -> None:
     views = {name(n): View(name(n), names(1, 2, 3, 9) - {name(n)}, down=names(9)) for n in answering}
     found = plan(discovered(1, 2, 3), Observation(views), AT_ONCE, IRREVERSIBLE)
     assert sorted({action.node for action in found.prunes}) == pruned
     if not pruned:
         (refused,) = [action for action in found.refusals if action.refused == "prune"]
         assert (refused.node, refused.reason) == (name(9), "no_answer")
-        assert "1 of 3 desired nodes answer" in refused.detail
+        assert "1 of 3 desired nodes respond" in refused.detail
 
 
-def test_members_that_are_down_do_not_count_as_left() -> None:
+def test_down_members_do_not_count_towards_min_nodes() -> None:
     views = {name(n): View(name(n), names(1, 2, 3, 9) - {name(n)}, down=names(3, 9)) for n in (1, 2)}
     for min_nodes, pruned in ((2, True), (3, False)):
         policy = dataclasses.replace(AT_ONCE, min_nodes=min_nodes)
@@ -218,14 +217,14 @@ def test_members_that_are_down_do_not_count_as_left() -> None:
         assert bool(found.prunes) is pruned
 
 
-def test_a_stray_is_dropped_by_those_who_stay_and_not_by_one_that_goes_too() -> None:
+def test_prune_is_sent_only_to_members_that_stay() -> None:
     found = plan(discovered(1, 2), mesh((1, 2, 8, 9)), AT_ONCE, PAIRWISE)
     assert {(action.observer, action.node) for action in found.prunes} == {
         (name(observer), name(node)) for observer in (1, 2) for node in (8, 9)
     }
 
 
-def test_hundreds_that_are_down_are_planned_at_once() -> None:
+def test_planning_with_a_thousand_down_members_is_fast() -> None:
     gone = range(1000, 2000)
     views = {name(n): View(name(n), names(*range(100), *gone) - {name(n)}, down=names(*gone)) for n in range(100)}
     policy = dataclasses.replace(AT_ONCE, max_prune="1")

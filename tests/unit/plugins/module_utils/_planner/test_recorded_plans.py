@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The recorded plans are what the planner makes today."""
+"""The planner still produces the recorded plans."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import json
 from . import recorded
 
 
-def test_the_planner_makes_the_plans_that_are_recorded() -> None:
+def test_planner_reproduces_the_recorded_plans() -> None:
     records = recorded.read()
     assert len(records) == recorded.COUNT
     changed = {
@@ -21,8 +21,8 @@ def test_the_planner_makes_the_plans_that_are_recorded() -> None:
     assert not changed, f"{len(changed)} of {recorded.COUNT}, the first: {next(iter(changed.items()))}"
 
 
-def test_the_recorded_plans_hold_every_kind_of_decision() -> None:
-    """So that they can show a change of each."""
+def test_recorded_plans_cover_every_kind_of_decision() -> None:
+    """A change to a decision shows up only if the recording contains that decision."""
     actions = [action for record in recorded.read() for action in record["plan"]["actions"]]
     assert {action[0] for action in actions} == {"connect", "prune", "keep", "refuse"}
     reasons = {action[2] for action in actions}

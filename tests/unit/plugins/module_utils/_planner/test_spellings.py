@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No spelling of a name, in the source or in ``protect``, costs a member."""
+"""No spelling of a name, in the source or in ``protect``, causes a member to be pruned."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def test_similar_name_of_another_node_does_not_keep_a_member(member, listed):
         ("my member", "member"),
     ],
 )
-def test_protect_is_generous(member, pattern):
+def test_protect_matches_any_spelling_of_the_name_or_host(member, pattern):
     assert reason_for(member, protect=(pattern,)) == "protected"
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The verdict: one word, the first that holds; a cluster of which something is not known is never called whole."""
+"""The verdict is the first that applies, and a cluster that is partly unknown is never whole."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict 
 from hypothesis import given
 
 from .plans import AT_ONCE, EXCLUSIVE, JOINS_ALONE, PAIRWISE, discovered, mesh, name, seen_down, without
-from .worlds import worlds
+from .scenarios import scenarios
 
 
 def found(discovery, observation, rules=EXCLUSIVE, policy=AT_ONCE):
@@ -39,11 +39,11 @@ def with_state(number, state):
 
 
 @pytest.mark.parametrize("rules", [EXCLUSIVE, PAIRWISE, JOINS_ALONE])
-def test_a_whole_cluster(rules) -> None:
+def test_fully_linked_cluster_is_whole(rules) -> None:
     assert found(discovered(1, 2, 3), mesh((1, 2, 3)), rules) == ("whole",)
 
 
-def test_a_failed_discovery_hides_all_else() -> None:
+def test_failed_discovery_is_the_only_verdict() -> None:
     failed = Discovery.failed(["403"])
     assert verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE)) == (
         "discovery_failed",
@@ -55,13 +55,13 @@ def test_a_run_that_saw_no_cluster_has_no_verdict() -> None:
     assert verdicts(discovered(1, 2), Observation({}), None) == ()
 
 
-def test_nobody_who_was_asked_answers() -> None:
+def test_verdict_is_no_node_answers_if_all_nodes_are_unreachable() -> None:
     silent = Observation({}, {name(1): Unreachable("refused"), name(2): Unreachable("refused")})
     assert found(discovered(1, 2), silent)[0] == "no_node_answers"
     assert found(Discovery.complete([]), Observation({}, {name(1): Unreachable("refused")}))[0] == "no_node_answers"
 
 
-def test_a_source_that_lists_nobody() -> None:
+def test_verdict_is_empty_if_the_source_lists_no_nodes() -> None:
     assert found(Discovery.complete([]), mesh((1, 2))) == ("empty", "not_whole")
     may_be = replace(AT_ONCE, allow_empty=True)
     assert found(Discovery.complete([]), Observation({}), policy=may_be) == ("empty",)
@@ -72,27 +72,27 @@ def test_ready_nodes_in_two_islands_are_a_split() -> None:
 
 
 @pytest.mark.parametrize("state", [NOT_READY, TERMINATING])
-def test_a_node_that_has_not_joined_yet_or_goes_is_no_split(state) -> None:
+def test_separate_node_that_is_not_ready_or_terminating_is_not_a_split(state) -> None:
     assert found(with_state(3, state), mesh((1, 2), (3,))) == ("whole",)
 
 
-def test_a_node_that_waits_for_the_cluster_to_become_ready_is_missing_and_no_split() -> None:
+def test_included_not_ready_node_makes_cluster_not_whole_but_not_split() -> None:
     waits = replace(AT_ONCE, include_not_ready=True)
     assert found(with_state(3, NOT_READY), mesh((1, 2), (3,)), policy=waits) == ("not_whole",)
 
 
-def test_a_missing_link_and_an_undesired_member_keep_it_from_being_whole() -> None:
+def test_undesired_member_makes_cluster_not_whole() -> None:
     assert found(discovered(1, 2), mesh((1, 2, 3))) == ("not_whole",)
     assert found(discovered(1, 2, 3), mesh((1, 2, 3)), policy=AT_ONCE) == ("whole",)
 
 
-def test_a_ready_node_without_an_answer_keeps_it_from_being_whole() -> None:
-    """Although its peers list it: nobody knows whether it sees them."""
+def test_unreachable_ready_node_makes_cluster_not_whole() -> None:
+    """Its peers list the node, but it is unknown whether the node lists them."""
     assert found(discovered(1, 2, 3), without(mesh((1, 2, 3)), 3)) == ("not_whole",)
     assert found(with_state(3, NOT_READY), without(mesh((1, 2, 3)), 3)) == ("whole",)
 
 
-def test_a_partial_discovery_keeps_it_from_being_whole() -> None:
+def test_partial_discovery_makes_cluster_not_whole() -> None:
     half = Discovery.partial(discovered(1, 2, 3).nodes, ["a list was cut off"])
     assert found(half, mesh((1, 2, 3))) == ("not_whole",)
 
@@ -104,22 +104,22 @@ def test_members_that_disagree_are_partitioned() -> None:
     assert found(discovered(1, 2, 3), disagree, JOINS_ALONE)[0] == "partitioned"
 
 
-def test_a_partition_that_a_member_table_reports() -> None:
+def test_partition_reported_by_a_member_table_gives_partitioned() -> None:
     views = dict(mesh((1, 2, 3)).views)
     views[name(1)] = replace(views[name(1)], table=TableReport(RABBITMQ, frozenset({name(2)})))
     assert found(discovered(1, 2, 3), Observation(views)) == ("partitioned", "not_whole")
 
 
-@given(worlds())
-def test_in_any_world_it_is_whole_only_where_nothing_is_left_and_all_is_known(world) -> None:
-    if world.discovery.status == FAILED:
+@given(scenarios())
+def test_verdict_is_whole_only_if_converged_and_fully_known(scenario) -> None:
+    if scenario.discovery.status == FAILED:
         return
-    planned = plan(world.discovery, world.observation, world.policy, world.rules)
-    words = verdicts(world.discovery, world.observation, planned)
+    planned = plan(scenario.discovery, scenario.observation, scenario.policy, scenario.rules)
+    words = verdicts(scenario.discovery, scenario.observation, planned)
     assert list(words) == [word for word in VERDICTS if word in words]
     assert words
     if words == ("whole",):
-        ready = {node.name for node in world.discovery.nodes if node.state == READY}
+        ready = {node.name for node in scenario.discovery.nodes if node.state == READY}
         assert planned.converged
-        assert world.discovery.status != PARTIAL
-        assert ready <= world.observation.views.keys()
+        assert scenario.discovery.status != PARTIAL
+        assert ready <= scenario.observation.views.keys()

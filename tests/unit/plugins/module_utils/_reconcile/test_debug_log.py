@@ -99,7 +99,7 @@ def test_run_logs_discoveries_reports_decisions_and_calls(tmp_path):
         f"{name(6)} reports peers: none",
         r"confirming discovery 1, .* took [0-9.]+ s",
         r"lock took [0-9.]+ s",
-        rf"decision: prune {name(5)} on \S+ \(not_desired\): discovery does not list it",
+        rf"decision: prune {name(5)} on \S+ \(not_desired\): the source does not list the member",
         rf"decision: connect {name(6)} on \S+ \(island\)",
         rf"prune {name(5)} on \S+: done after [0-9.]+ s",
         r"connect stage took [0-9.]+ s",

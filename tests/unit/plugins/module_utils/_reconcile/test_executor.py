@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stages and what becomes of their actions, on a cluster that is simulated, in virtual time."""
+"""Applying stages and handling their outcomes, on a simulated cluster in virtual time."""
 
 from __future__ import annotations
 
@@ -42,20 +42,17 @@ class Run:
                 "policy": {"scope": ["app@*"], "confirmations": 1, "max_prune": "100%", **policy},
             }
         )
-        self._reconciler = Reconciler(topology, driver, self.record, self._ask)
+        self._reconciler = Reconciler(topology, driver, self.record, self._poll)
 
-    async def _ask(self, _attempt: int, _pause: float) -> Discovery:
+    async def _poll(self, _attempt: int, _pause: float) -> Discovery:
         return self._discovery
 
-    def to_its_end(self) -> Any:
+    def complete(self) -> Any:
         virtual_time.run(self._reconciler.converge(False, self._max_rounds))
         return self.record.membership_result()
 
     def interrupted(self, *at: float) -> Any:
-        """Interrupted at these seconds.
-
-        :returns: the result, and the second at which the run ended.
-        """
+        """Cancel the run at each of these seconds. Return the result and the second at which the run ended."""
 
         async def run() -> float:
             loop = asyncio.get_running_loop()
@@ -74,74 +71,74 @@ def pruned(result: Any) -> list[str]:
     return [link["node"] for link in result["pruned"]]
 
 
-def told(run: Run) -> str:
+def warnings_of(run: Run) -> str:
     return "; ".join(run.record.warnings)
 
 
-def test_what_is_pending_is_planned_again_and_starts_no_later_stage_meanwhile() -> None:
+def test_pending_action_is_planned_again_and_blocks_later_stages() -> None:
     cluster = Cluster(names(1, 2, 5), names(3))
     run = Run(SimulatedDriver(cluster, outcomes={name(5): Pending("it hands over", "3 of 9 slots")}), 1, 2, 3)
-    result = run.to_its_end()
+    result = run.complete()
     assert [(action.kind, action.node) for action in run.driver.begun] == [
         ("prune", name(5)),
         ("prune", name(5)),
         ("connect", name(3)),
     ]
     assert (result["rounds"], result["converged"]) == (2, True)
-    assert f"prune of {name(5)} is under way: it hands over (3 of 9 slots)" in told(run)
+    assert f"prune of {name(5)} is under way: it hands over (3 of 9 slots)" in warnings_of(run)
 
 
 @pytest.mark.parametrize("outcome", [Pending("it copies"), Unknown("the call timed out")])
-def test_a_cluster_is_not_converged_while_something_is_under_way(outcome) -> None:
+def test_cluster_is_not_converged_while_an_action_is_pending_or_unknown(outcome) -> None:
     class Hidden(SimulatedDriver):
-        """The views show the change before it is over."""
+        """A driver whose views show a change before it has finished."""
 
         async def _one(self, action, fails, report) -> None:
             self.cluster.connect(str(action.observer), action.node)
             await super()._one(action, fails, report)
 
     driver = Hidden(Cluster(names(1, 2), names(3)), outcomes={name(3): outcome})
-    result = Run(driver, 1, 2, 3, max_rounds=1).to_its_end()
+    result = Run(driver, 1, 2, 3, max_rounds=1).complete()
     assert result["islands"] == [[name(1), name(2), name(3)]]
     assert (result["verdict"], result["converged"], result["connected"]) == ("changing", False, [])
     if isinstance(outcome, Pending):
-        assert Run(driver, 1, 2, 3).to_its_end()["converged"] is True
+        assert Run(driver, 1, 2, 3).complete()["converged"] is True
 
 
-def test_after_an_unknown_outcome_nothing_is_changed_in_this_run_and_that_is_told() -> None:
+def test_unknown_outcome_stops_all_further_changes_and_is_reported() -> None:
     cluster = Cluster(names(1, 2, 5, 6), names(3))
     run = Run(SimulatedDriver(cluster, outcomes={name(5): Unknown("the call timed out")}), 1, 2, 3)
-    result = run.to_its_end()
+    result = run.complete()
     assert [action.node for action in run.driver.begun] == [name(5)]
     assert (result["rounds"], result["changed"], result["converged"]) == (1, False, False)
-    assert "nothing more is changed in this run: the call timed out" in told(run)
+    assert "nothing more is changed in this run: the call timed out" in warnings_of(run)
     assert result["events"] == []
 
 
-def test_what_may_have_been_pruned_counts_towards_max_prune() -> None:
+def test_prune_with_unknown_outcome_counts_towards_max_prune() -> None:
     cluster = Cluster(names(1, 2, 3, 5))
     driver = SimulatedDriver(cluster, outcomes={name(5): Unknown("the call timed out")})
     run = Run(driver, 1, 2, 3, max_prune="1")
-    run.to_its_end()
+    run.complete()
     cluster.connect(name(1), name(6))
     cluster.alive.add(name(6))
     cluster.connect(name(1), name(6))
     cluster.isolate(name(5))
-    result = run.to_its_end()
+    result = run.complete()
     assert (pruned(result), [refusal["reason"] for refusal in result["refused"]]) == ([], ["max_prune"])
 
 
-def test_an_action_of_which_the_driver_says_nothing_is_unknown() -> None:
+def test_action_without_a_reported_outcome_is_unknown() -> None:
     class Silent(SimulatedDriver):
         async def perform(self, stage, desired, report) -> None:
             pass
 
     run = Run(Silent(Cluster(names(1, 2), names(3))), 1, 2, 3)
-    assert run.to_its_end()["converged"] is False
-    assert "the driver did not report the outcome" in told(run)
+    assert run.complete()["converged"] is False
+    assert "the driver did not report the outcome" in warnings_of(run)
 
 
-class Careful(Pairwise):
+class GuardedRules(Pairwise):
     guarded = True
 
     def guard(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
@@ -149,34 +146,36 @@ class Careful(Pairwise):
         return {action: held for action in stage if name(4) in (action.node, action.observer)}
 
 
-class Guarded(SimulatedDriver):
-    """``looks``: how often the cluster was observed."""
+class CountingDriver(SimulatedDriver):
+    """A driver that counts how often the cluster is observed."""
 
     def __init__(self, cluster: Cluster, rules: Rules) -> None:
         super().__init__(cluster)
         self._rules = rules
-        self.looks = 0
+        self.observations = 0
 
     @property
     def rules(self) -> Rules:
         return self._rules
 
     async def observe(self, desired: Any, in_scope: Any) -> Observation:
-        self.looks += 1
+        self.observations += 1
         return await super().observe(desired, in_scope)
 
 
-@pytest.mark.parametrize(("rules", "looks"), [(Pairwise(reversible=True), 2), (Careful(reversible=True), 3)])
-def test_rules_hold_back_what_should_not_be_done_after_the_stage_before(rules, looks) -> None:
-    driver = Guarded(Cluster(names(1, 2, 9), names(3), names(4), transitive=False), rules)
+@pytest.mark.parametrize(
+    ("rules", "observations"), [(Pairwise(reversible=True), 2), (GuardedRules(reversible=True), 3)]
+)
+def test_guarded_rules_can_cancel_actions_between_stages(rules, observations) -> None:
+    driver = CountingDriver(Cluster(names(1, 2, 9), names(3), names(4), transitive=False), rules)
     run = Run(driver, 1, 2, 3, 4, max_rounds=1)
-    result = run.to_its_end()
-    assert driver.looks == looks, "one before the plan and one after it, and one between its stages where rules ask"
+    result = run.complete()
+    assert driver.observations == observations, "before and after the plan, and between stages if guarded"
     assert pruned(result) == [name(9), name(9)]
     connected = {link["node"] for link in result["connected"]} | {link["observer"] for link in result["connected"]}
     assert (name(4) in connected) == (not rules.guarded)
     assert result["converged"] == (not rules.guarded)
-    assert ("connect of app@10.0.0.4 was held back (busy): 4 members" in told(run)) == rules.guarded
+    assert ("connect of app@10.0.0.4 was cancelled (busy): 4 members" in warnings_of(run)) == rules.guarded
 
 
 SEVEN = (3, 4, 5, 6, 7, 8, 9)
@@ -186,7 +185,7 @@ def seven_to_prune() -> Run:
     return Run(SimulatedDriver(Cluster(names(1, 2, *SEVEN), names(10)), seconds=10), 1, 2, 10)
 
 
-def test_an_interruption_finishes_what_has_begun_and_begins_nothing_else() -> None:
+def test_interruption_finishes_the_current_action_and_starts_no_other() -> None:
     run = seven_to_prune()
     result, ended = run.interrupted(25)
     assert [action.node for action in run.driver.begun] == [name(3), name(4), name(5)]
@@ -198,15 +197,15 @@ def test_an_interruption_finishes_what_has_begun_and_begins_nothing_else() -> No
     assert run.driver.cluster.peers(name(6)) == names(1, 2, 7, 8, 9)
 
 
-def test_a_second_interruption_ends_at_once_and_the_result_has_what_was_finished() -> None:
+def test_second_interruption_ends_the_run_at_once_with_finished_actions_in_the_result() -> None:
     run = seven_to_prune()
     result, ended = run.interrupted(25, 26)
     assert (ended, pruned(result)) == (26, [name(3), name(4)])
 
 
-def test_what_failed_before_the_interruption_is_told() -> None:
+def test_failure_before_an_interruption_is_reported() -> None:
     run = seven_to_prune()
     run.driver.outcomes = {name(3): Failed("it is busy")}
     result, _ended = run.interrupted(15)
     assert pruned(result) == [name(4)]
-    assert f"{name(3)} was not pruned: it is busy" in told(run)
+    assert f"{name(3)} was not pruned: it is busy" in warnings_of(run)

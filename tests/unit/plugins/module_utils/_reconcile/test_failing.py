@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs that fail because of what ``fail_on`` names."""
+"""The option ``fail_on``."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 
 
 @pytest.mark.parametrize(("words", "failed_on"), [(["busy"], ["busy"]), (["split"], ["split"])])
-def test_the_error_has_the_whole_result_and_its_warnings(words, failed_on) -> None:
+def test_fail_on_error_carries_the_full_result_and_warnings(words, failed_on) -> None:
     values = {"verdict": "split", "verdict_reasons": ["split"], "busy": "process 7 changes this cluster"}
     with pytest.raises(RoundError, match="^fail_on: ") as caught:
         failing_on(words, lambda: Returned(values, ["a member is silent"]))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rounds, on a mesh that is simulated where a real one would not misbehave on demand."""
+"""The reconciler's rounds, on a simulated mesh that can misbehave on demand."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def run(monkeypatch: pytest.MonkeyPatch):
     return converge
 
 
-def test_who_was_told_to_leave_is_brought_back_though_the_first_try_fails(run) -> None:
+def test_failed_rejoin_is_retried_in_the_next_round(run) -> None:
     cluster = Cluster(names(1, 2, 3, 4, 5))
     cluster.unsync(name(4), name(5))
     result = run(SimulatedDriver(cluster, failing_connects=1), [discovered(1, 2, 3, 4, 5)])
@@ -51,7 +51,7 @@ def test_who_was_told_to_leave_is_brought_back_though_the_first_try_fails(run) -
     assert result["islands"] == [[name(n) for n in range(1, 6)]]
 
 
-def test_a_dead_end_is_not_tried_again_in_the_same_run(run) -> None:
+def test_failed_connect_is_not_retried_in_the_same_run(run) -> None:
     driver = SimulatedDriver(Cluster(names(1, 2), names(3)), failing_connects=9)
     result = run(driver, [discovered(1, 2, 3)])
     assert (result["rounds"], result["changed"], result["converged"]) == (1, False, False)
@@ -71,12 +71,12 @@ BACK = [discovered(1, 2, 3, 4, 5)]
         ([*GONE, discovered(1, 2, 3)], []),
     ],
 )
-def test_only_what_every_confirmation_misses_is_pruned(run, answers, pruned) -> None:
+def test_member_is_pruned_only_if_every_confirmation_omits_it(run, answers, pruned) -> None:
     result = run(SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), answers)
     assert [entry["node"] for entry in result["pruned"]] == [name(number) for number in pruned]
 
 
-def test_the_nameserver_that_lists_it_is_heard_though_all_answers_have_one_time_to_live(run) -> None:
+def test_member_listed_by_one_nameserver_is_kept_even_with_identical_ttls(run) -> None:
     def answer(discovery, server):
         answers = (Answered("app.example.test A", server, 100.0, 30.0),)
         return dataclasses.replace(discovery, answers=answers)
@@ -95,7 +95,7 @@ def test_a_failed_discovery_is_an_error_with_the_result_and_changes_nothing(run)
 
 
 class Unsteady(SimulatedDriver):
-    """Loses a node again, once, after it was connected."""
+    """A driver that disconnects one node once, after it was connected."""
 
     def __init__(self, cluster, lost) -> None:
         super().__init__(cluster)
@@ -112,25 +112,25 @@ def events(result):
     return [(event["event"], event["node"]) for event in result["events"] if event["node"]]
 
 
-def test_who_joined_is_lost_and_joins_again_has_joined_once(run) -> None:
+def test_node_connected_twice_in_a_run_has_one_joined_event(run) -> None:
     result = run(Unsteady(Cluster(names(1, 2), names(3)), name(3)), [discovered(1, 2, 3)])
     assert (result["rounds"], len(result["connected"]), result["converged"]) == (2, 2, True)
     assert events(result) == [("joined", name(3))]
 
 
-def test_a_prune_that_was_unconfirmed_at_first_left_and_was_not_refused(run) -> None:
+def test_prune_confirmed_during_the_run_gives_left_and_no_refusal(run) -> None:
     result = run(SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), [*GONE, *GONE])
     assert events(result) == [("left", name(5))]
 
 
-def test_a_prune_that_stays_unconfirmed_is_refused_and_told(run) -> None:
+def test_unconfirmed_prune_gives_a_prune_refused_event(run) -> None:
     result = run(SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), [*GONE, Discovery.failed(["NXDOMAIN"])])
     assert result["events"] == [
         {"event": "prune_refused", "node": name(5), "reason": "unconfirmed", "observer": None, "operation": None}
     ]
 
 
-def test_nothing_happens_in_check_mode_so_there_are_no_events(run) -> None:
+def test_check_mode_has_no_events(run) -> None:
     driver = SimulatedDriver(Cluster(names(1, 2, 3, 4, 5), names(6)))
     result = run(driver, [discovered(1, 2, 3, 4, 6)], check=True)
     assert (result["changed"], result["events"]) == (True, [])
@@ -138,7 +138,7 @@ def test_nothing_happens_in_check_mode_so_there_are_no_events(run) -> None:
     assert run(driver, [discovered(1, 2, 3)], check=True)["events"] == []
 
 
-def test_who_joined_before_the_run_failed_is_in_its_result(run) -> None:
+def test_failed_run_reports_nodes_that_joined_earlier(run) -> None:
     driver = Unsteady(Cluster(names(1, 2), names(3), names(4)), name(3))
     with pytest.raises(RoundError, match="so nothing more was changed: NXDOMAIN") as caught:
         run(driver, [discovered(1, 2, 3, 4), Discovery.failed(["NXDOMAIN"])])

@@ -1,8 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The whole round against a simulated cluster to which anything happens: nodes come and go, networks split and mend,
-the source lies, fails and recovers, and runs are made in between."""
+"""A stateful property test of whole runs against a simulated cluster.
+
+Between runs, nodes start and die, the network splits and heals, and the source changes, fails and recovers.
+"""
 
 from __future__ import annotations
 
@@ -20,63 +22,63 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, pr
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 
 NAMES = [f"app@10.0.0.{number}" for number in range(1, 7)]
-a_name = st.sampled_from(NAMES)
-some_names = st.sets(a_name)
+any_name = st.sampled_from(NAMES)
+some_names = st.sets(any_name)
 
 
 class SelfHealing(RuleBasedStateMachine):
-    @initialize(transitive=st.booleans(), alive=st.sets(a_name, min_size=3), gone=some_names)
+    @initialize(transitive=st.booleans(), alive=st.sets(any_name, min_size=3), gone=some_names)
     def start(self, transitive, alive, gone) -> None:
-        """A whole cluster, from which the source misses some."""
+        """Start with a whole cluster and a source that omits some of its nodes."""
         self.cluster = Cluster(alive, transitive=transitive)
-        self.the_source_says(alive - gone)
+        self.source_lists(alive - gone)
 
-    # What happens to the cluster
+    # Cluster events
 
-    @rule(name=a_name)
-    def a_node_starts(self, name) -> None:
+    @rule(name=any_name)
+    def node_starts(self, name) -> None:
         self.cluster.alive.add(name)
 
-    @rule(name=a_name)
-    def a_node_dies(self, name) -> None:
+    @rule(name=any_name)
+    def node_dies(self, name) -> None:
         self.cluster.isolate(name)
         self.cluster.alive.discard(name)
 
-    @rule(one=a_name, other=a_name)
-    def somebody_connects_two_by_hand(self, one, other) -> None:
+    @rule(one=any_name, other=any_name)
+    def operator_connects_two_nodes(self, one, other) -> None:
         self.cluster.connect(one, other)
 
-    @rule(one=a_name, other=a_name)
-    def a_link_is_cut(self, one, other) -> None:
+    @rule(one=any_name, other=any_name)
+    def link_is_cut(self, one, other) -> None:
         self.cluster.cut(one, other)
 
     @rule(side=some_names)
-    def the_network_splits(self, side) -> None:
+    def network_splits(self, side) -> None:
         self.cluster.links = {link for link in self.cluster.links if len(link & side) != 1}
 
     @rule(far=some_names)
-    def some_are_out_of_our_reach(self, far) -> None:
+    def nodes_become_unreachable(self, far) -> None:
         self.cluster.far = set(far)
 
-    # What happens to the source
+    # Source events
 
     @rule(names=some_names)
-    def the_source_says(self, names) -> None:
+    def source_lists(self, names) -> None:
         self.desired = set(names)
         self.answer = Discovery.complete([Node(name) for name in sorted(names)])
 
     @rule(names=some_names)
-    def the_source_says_a_part(self, names) -> None:
+    def source_is_partial(self, names) -> None:
         self.answer = Discovery.partial([Node(name) for name in sorted(self.desired & names)], ["a page is missing"])
 
     @rule()
-    def the_source_fails(self) -> None:
+    def source_fails(self) -> None:
         self.answer = Discovery.failed(["NXDOMAIN"])
 
-    # What we do
+    # Runs
 
     @rule(max_prune=st.integers(0, 3), min_nodes=st.integers(0, 3))
-    def a_run(self, max_prune, min_nodes) -> None:
+    def run_respects_the_safety_limits(self, max_prune, min_nodes) -> None:
         before, links = set(self.cluster.alive), set(self.cluster.links)
         result = self._run(policy={"max_prune": str(max_prune), "min_nodes": min_nodes})
         pruned = {action["node"] for action in result["pruned"]}
@@ -88,7 +90,7 @@ class SelfHealing(RuleBasedStateMachine):
         assert len(pruned) <= max_prune
         assert self.cluster.alive == before
         lost = links - self.cluster.links
-        assert all(link & pruned for link in lost), "only who was pruned has lost links"
+        assert all(link & pruned for link in lost), "only pruned nodes have lost links"
 
     @precondition(lambda self: self.answer.status == "complete")
     @rule()
@@ -98,7 +100,7 @@ class SelfHealing(RuleBasedStateMachine):
         assert self.cluster.links == links
         real = self._run(rounds=1)
         assert predicted["pruned"] == real["pruned"]
-        # Whether a node that answers nobody here can be connected shows only when a member tries.
+        # Whether an unreachable node can be connected is known only once a member tries.
         tried = real["connected"] + [
             {"observer": event["observer"], "node": event["node"]}
             for event in real["events"]
@@ -111,7 +113,7 @@ class SelfHealing(RuleBasedStateMachine):
 
     @precondition(lambda self: self.answer.status == "complete" and self.desired & self.cluster.alive)
     @rule()
-    def all_is_well_again_and_heals(self) -> None:
+    def cluster_heals_once_faults_end(self) -> None:
         self.cluster.far = set()
         self._run(rounds=10)
         wanted = self.desired & self.cluster.alive
@@ -122,7 +124,7 @@ class SelfHealing(RuleBasedStateMachine):
         assert self.cluster.links == links
 
     @invariant()
-    def the_dead_have_no_links(self) -> None:
+    def dead_nodes_have_no_links(self) -> None:
         assert all(link <= self.cluster.alive for link in self.cluster.links)
 
     def _run(self, *, check=False, rounds=5, policy=None):
@@ -137,11 +139,11 @@ class SelfHealing(RuleBasedStateMachine):
         record = RunRecord("chat", True, check)
         driver = SimulatedDriver(self.cluster)
 
-        async def ask(attempt, pause):
+        async def poll(attempt, pause):
             return self.answer
 
         try:
-            asyncio.run(Reconciler(topology, driver, record, ask).converge(check, rounds))
+            asyncio.run(Reconciler(topology, driver, record, poll).converge(check, rounds))
         except RoundAborted:
             assert self.answer.status == "failed" or not self.answer.names & (self.cluster.alive - self.cluster.far)
         return record.membership_result()

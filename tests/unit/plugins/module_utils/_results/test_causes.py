@@ -1,14 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One cause is told once, and a problem of one node stays as it is."""
+"""Grouping the problems of nodes by cause."""
 
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
 
 
-def test_problems_that_differ_in_the_node_alone_have_one_cause() -> None:
+def test_problems_that_differ_only_in_the_node_share_a_cause() -> None:
     nodes = ("app@10.0.0.9", "app@10.0.0.10")
     problems = {name: f"{name} ({name[4:]}:{4000 + len(name)}) is silent" for name in nodes}
     assert causes(problems) == [(nodes, "is silent")]
@@ -16,7 +16,7 @@ def test_problems_that_differ_in_the_node_alone_have_one_cause() -> None:
     assert causes(problems) == [(nodes, "cookie rejected by …: check it")]
 
 
-def test_a_problem_of_one_node_names_it() -> None:
+def test_problem_of_a_single_node_keeps_its_name() -> None:
     assert causes({"app@10.0.0.9": "no epmd on 10.0.0.9"}) == [(("app@10.0.0.9",), "no epmd on 10.0.0.9")]
 
 
@@ -28,6 +28,6 @@ def test_different_causes_stay_apart() -> None:
     assert causes({}) == []
 
 
-def test_many_names_are_counted() -> None:
+def test_long_name_list_is_abbreviated_with_a_count() -> None:
     assert few([f"a{number}" for number in range(10, 0, -1)]) == "a1, a2, a3, a4, a5 and 5 more"
     assert few({"b", "a"}) == "a, b"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What nodes_info returns can be handed on and becomes the same discovery again."""
+"""The result of nodes_info converts back into the same discovery."""
 
 from __future__ import annotations
 
@@ -21,27 +21,27 @@ NODES = [Node("a@h"), Node("b@h", "10.0.0.1", "terminating", {"zone": "x"})]
         Discovery.complete([]),
         Discovery.complete(NODES),
         Discovery.complete(NODES, authoritative=False),
-        replace(Discovery.complete(NODES), still_running=frozenset({"c@h", "d@h"})),  # K13
+        replace(Discovery.complete(NODES), still_running=frozenset({"c@h", "d@h"})),
         Discovery.partial(NODES, ["a page is missing"]),
         Discovery.failed(["time-out"]),
         replace(Discovery.complete(NODES), answers=(ANSWERED, ANSWERED._replace(ttl=0.0, from_source=True))),
         replace(Discovery.partial(NODES, ["one"]), still_running=frozenset({"c@h", "b@h"}), notes=("large",)),
     ],
 )
-def test_there_and_back(discovery: Discovery) -> None:
+def test_discovery_survives_a_round_trip(discovery: Discovery) -> None:
     assert discovery_of(listing_of(discovery), discovery.authoritative) == discovery
 
 
-def test_a_doubtful_listing_without_reasons_is_none() -> None:
-    with pytest.raises(ValueError, match="says why"):
+def test_partial_listing_without_reasons_is_rejected() -> None:
+    with pytest.raises(ValueError, match="at least one reason"):
         discovery_of({"nodes": [], "status": "partial"})
 
 
-def test_what_is_not_there_is_not_told() -> None:
+def test_empty_optional_keys_are_omitted() -> None:
     assert set(listing_of(Discovery.complete(NODES))) == {"nodes", "status", "reasons"}
 
 
-def test_who_still_runs_is_told_in_order() -> None:
+def test_still_running_is_sorted() -> None:
     listing = listing_of(replace(Discovery.complete([]), still_running=frozenset("cab")))
     assert listing["still_running"] == ["a", "b", "c"]
 
@@ -65,6 +65,6 @@ def test_who_still_runs_is_told_in_order() -> None:
         {"notes": [7]},
     ],
 )
-def test_extras_of_a_wrong_shape_are_refused(wrong: dict[str, object]) -> None:
+def test_malformed_optional_keys_are_rejected(wrong: dict[str, object]) -> None:
     with pytest.raises(ValueError, match="|".join(("answer", *wrong))):
         discovery_of({"nodes": [], "status": "complete", **wrong})

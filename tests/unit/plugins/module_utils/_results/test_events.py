@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run has come to: each event once, and nothing that was undone."""
+"""The events of a run: each appears once, and changes that were undone have none."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.events i
 from .._planner.plans import AT_ONCE, IRREVERSIBLE, PAIRWISE, TRANSITIVE, discovered, mesh, name, names
 
 
-class Told(Events):
-    """What is seen comes with the plan for it."""
+class PlannedEvents(Events):
+    """Events whose :meth:`observe` also makes the plan for each observation."""
 
     def __init__(self, *desired, policy=AT_ONCE, rules=TRANSITIVE) -> None:
         super().__init__()
         self.discovery = discovered(*desired)
         self.policy, self.rules = policy, rules
 
-    def sees(self, observation):
+    def observe(self, observation):
         planned = plan(self.discovery, observation, self.policy, self.rules)
         self.saw(self.discovery.names, observation, planned)
         return planned
@@ -43,7 +43,7 @@ def connect(node, observer):
 
 
 def listing(**peers):
-    """Views from ``_1=(2, 3)``."""
+    """Build an observation in which ``_1=(2, 3)`` means that node 1 lists nodes 2 and 3."""
     return Observation({name(int(key[1:])): View(name(int(key[1:])), names(*others)) for key, others in peers.items()})
 
 
@@ -56,65 +56,65 @@ def listing(**peers):
         pytest.param(["345", "12"], ["12", "34"], "", id="another is the largest since one died"),
         pytest.param(["1", "2", "3"], ["23"], "3", id="the first one froze meanwhile"),
         pytest.param(["12"], ["123"], "3", id="it was not there before"),
-        pytest.param(["12"], [], "", id="nobody is there"),
-        pytest.param([], ["12"], "12", id="nobody was there"),
+        pytest.param(["12"], [], "", id="no nodes afterwards"),
+        pytest.param([], ["12"], "12", id="no nodes before"),
         pytest.param(["12", "3"], ["12", "3"], "", id="nothing happened"),
     ],
 )
-def test_who_joined(before, after, expected) -> None:
+def test_joined_returns_the_nodes_added_to_the_largest_island(before, after, expected) -> None:
     assert joined([tuple(part) for part in before], [tuple(part) for part in after]) == frozenset(expected)
 
 
 def test_a_node_that_joined_over_several_rounds_and_observers_joined_once() -> None:
-    events = Told(1, 2, 3, rules=PAIRWISE)
-    events.sees(mesh((1, 2), (3,)))
+    events = PlannedEvents(1, 2, 3, rules=PAIRWISE)
+    events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 1): Done(), connect(3, 2): Done()})
-    events.sees(mesh((1, 2, 3)))
-    events.sees(mesh((1, 2), (3,)))
+    events.observe(mesh((1, 2, 3)))
+    events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 2): Done()})
-    events.sees(mesh((1, 2, 3)))
+    events.observe(mesh((1, 2, 3)))
     assert events.all() == [
         {
             "event": "joined",
             "node": name(3),
-            "reason": "it is in the largest island now",
+            "reason": "the node is now in the largest island",
             "observer": name(2),
             "operation": None,
         }
     ]
 
 
-def test_who_was_connected_and_is_out_again_has_not_joined() -> None:
-    events = Told(1, 2, 3)
-    events.sees(mesh((1, 2), (3,)))
+def test_node_that_is_disconnected_again_has_no_joined_event() -> None:
+    events = PlannedEvents(1, 2, 3)
+    events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 1): Done()})
-    events.sees(mesh((1, 2, 3)))
-    events.sees(mesh((1, 2), (3,)))
+    events.observe(mesh((1, 2, 3)))
+    events.observe(mesh((1, 2), (3,)))
     assert events.all() == []
 
 
-def test_those_of_a_merged_island_joined_without_an_observer() -> None:
-    events = Told(1, 2, 3, 4, 5)
-    events.sees(mesh((1, 2, 3), (4, 5)))
+def test_other_nodes_of_a_merged_island_join_without_an_observer() -> None:
+    events = PlannedEvents(1, 2, 3, 4, 5)
+    events.observe(mesh((1, 2, 3), (4, 5)))
     events.did({connect(4, 1): Done()})
-    events.sees(mesh((1, 2, 3, 4, 5)))
+    events.observe(mesh((1, 2, 3, 4, 5)))
     assert [(event["node"], event["observer"]) for event in events.all()] == [(name(4), name(1)), (name(5), None)]
 
 
-def test_who_is_not_desired_does_not_join() -> None:
-    events = Told(1, 2, 3, policy=dataclasses.replace(AT_ONCE, prune=False))
-    events.sees(mesh((1, 2), (3, 4)))
+def test_undesired_node_has_no_joined_event() -> None:
+    events = PlannedEvents(1, 2, 3, policy=dataclasses.replace(AT_ONCE, prune=False))
+    events.observe(mesh((1, 2), (3, 4)))
     events.did({connect(3, 1): Done()})
-    events.sees(mesh((1, 2, 3, 4)))
+    events.observe(mesh((1, 2, 3, 4)))
     assert events.of("joined") == [name(3)]
 
 
-def test_who_was_pruned_by_several_observers_left_once() -> None:
-    events = Told(1, 2)
-    events.sees(mesh((1, 2, 3)))
+def test_node_pruned_on_several_observers_has_one_left_event() -> None:
+    events = PlannedEvents(1, 2)
+    events.observe(mesh((1, 2, 3)))
     events.did({prune(3, 1): Done(), prune(3, 2): Done()})
-    assert events.of("left") == [name(3)], "also before it is seen: the run may end here"
-    events.sees(mesh((1, 2)))
+    assert events.of("left") == [name(3)], "the run may end before the next observation"
+    events.observe(mesh((1, 2)))
     assert events.all() == [
         {
             "event": "left",
@@ -126,98 +126,98 @@ def test_who_was_pruned_by_several_observers_left_once() -> None:
     ]
 
 
-def test_who_is_still_listed_by_one_has_not_left() -> None:
-    events = Told(1, 2)
-    events.sees(mesh((1, 2, 3)))
+def test_node_still_listed_by_a_member_has_no_left_event() -> None:
+    events = PlannedEvents(1, 2)
+    events.observe(mesh((1, 2, 3)))
     events.did({prune(3, 1): Done(), prune(3, 2): Failed("it is busy")})
     assert events.of("left") == []
-    events.sees(listing(_1=(2,), _2=(1, 3)))
+    events.observe(listing(_1=(2,), _2=(1, 3)))
     assert events.of("left") == []
-    events.sees(listing(_1=(2,), _2=(1,)))
+    events.observe(listing(_1=(2,), _2=(1,)))
     assert events.of("left") == [name(3)]
 
 
-def test_nobody_left_as_long_as_who_failed_to_prune_it_gives_no_answer() -> None:
-    events = Told(1, 2)
-    events.sees(mesh((1, 2, 3)))
+def test_no_left_event_while_a_member_whose_prune_failed_is_unreachable() -> None:
+    events = PlannedEvents(1, 2)
+    events.observe(mesh((1, 2, 3)))
     events.did({prune(3, 1): Done(), prune(3, 2): Failed("it froze")})
-    events.sees(Observation(mesh((1,)).views, {name(2): Unreachable("it froze")}))
+    events.observe(Observation(mesh((1,)).views, {name(2): Unreachable("it froze")}))
     assert events.of("left") == []
 
 
-def test_who_came_back_has_not_left() -> None:
-    events = Told(1, 2)
-    events.sees(mesh((1, 2, 3)))
+def test_node_that_reconnected_has_no_left_event() -> None:
+    events = PlannedEvents(1, 2)
+    events.observe(mesh((1, 2, 3)))
     events.did({prune(3, 1): Done(), prune(3, 2): Done()})
-    events.sees(listing(_1=(2,), _2=(1,), _3=(1,)))
+    events.observe(listing(_1=(2,), _2=(1,), _3=(1,)))
     assert events.of("left") == []
-    events.sees(listing(_1=(2,), _2=(1,), _3=()))
+    events.observe(listing(_1=(2,), _2=(1,), _3=()))
     assert events.of("left") == [name(3)]
 
 
-def test_an_observation_that_shows_nobody_changes_no_event() -> None:
-    events = Told(1, 2, 3)
-    events.sees(mesh((1, 2, 4), (3,)))
+def test_observation_without_views_does_not_change_events() -> None:
+    events = PlannedEvents(1, 2, 3)
+    events.observe(mesh((1, 2, 4), (3,)))
     events.did({prune(4, 1): Failed("it is busy"), prune(4, 2): Failed("it is busy")})
     events.did({connect(3, 1): Done()})
-    events.sees(mesh((1, 2, 3, 4)))
+    events.observe(mesh((1, 2, 3, 4)))
     before = events.all()
-    events.sees(Observation({}, {name(n): Unreachable("gone") for n in (1, 2, 3)}))
+    events.observe(Observation({}, {name(n): Unreachable("gone") for n in (1, 2, 3)}))
     assert events.all() == before
     assert events.of("joined") == [name(3)]
 
 
-def test_a_connect_that_failed_is_told_with_its_last_reason() -> None:
-    events = Told(1, 2, 3)
-    events.sees(mesh((1, 2), (3,)))
+def test_connect_failed_event_has_the_last_reason() -> None:
+    events = PlannedEvents(1, 2, 3)
+    events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 1): Failed("refused")})
-    events.sees(mesh((1, 2), (3,)))
+    events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 2): Failed("timed out")})
-    events.sees(mesh((1, 2), (3,)))
+    events.observe(mesh((1, 2), (3,)))
     assert events.all() == [
         {"event": "connect_failed", "node": name(3), "reason": "timed out", "observer": name(2), "operation": None},
     ]
 
 
-def test_a_connect_that_failed_and_then_worked_is_no_failure() -> None:
-    events = Told(1, 2, 3)
-    events.sees(mesh((1, 2), (3,)))
+def test_connect_that_succeeds_on_retry_has_no_failure_event() -> None:
+    events = PlannedEvents(1, 2, 3)
+    events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 1): Failed("refused")})
-    events.sees(mesh((1, 2), (3,)))
+    events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 2): Done()})
-    events.sees(mesh((1, 2, 3)))
+    events.observe(mesh((1, 2, 3)))
     assert [event["event"] for event in events.all()] == ["joined"]
 
 
-def test_a_connect_that_failed_is_no_failure_once_the_link_is_there_by_itself() -> None:
-    events = Told(1, 2)
-    events.sees(mesh((1,), (2,)))
+def test_failed_connect_has_no_event_if_the_link_appears_anyway() -> None:
+    events = PlannedEvents(1, 2)
+    events.observe(mesh((1,), (2,)))
     events.did({connect(2, 1): Failed("refused")})
-    events.sees(mesh((1, 2)))
+    events.observe(mesh((1, 2)))
     assert events.of("connect_failed") == []
 
 
-def test_a_link_that_its_other_end_would_make_now_is_still_missing() -> None:
-    events = Told(1, 2, 3, rules=PAIRWISE)
-    events.sees(mesh((1, 3), (2, 3)))
+def test_failed_connect_is_reported_while_either_end_lacks_the_link() -> None:
+    events = PlannedEvents(1, 2, 3, rules=PAIRWISE)
+    events.observe(mesh((1, 3), (2, 3)))
     events.did({connect(2, 1): Failed("refused")})
-    events.sees(listing(_1=(3, 2), _2=(3,), _3=(1, 2)))
+    events.observe(listing(_1=(3, 2), _2=(3,), _3=(1, 2)))
     assert events.of("connect_failed") == [name(2)]
 
 
-def test_a_refused_prune_has_the_word_of_the_policy() -> None:
-    events = Told(1, 2, rules=IRREVERSIBLE)
-    events.sees(mesh((1, 2, 3)))
-    events.sees(mesh((1, 2, 3)))
+def test_prune_refused_event_has_the_reason_code() -> None:
+    events = PlannedEvents(1, 2, rules=IRREVERSIBLE)
+    events.observe(mesh((1, 2, 3)))
+    events.observe(mesh((1, 2, 3)))
     assert events.all() == [
         {"event": "prune_refused", "node": name(3), "reason": "prune_live", "observer": None, "operation": None}
     ]
 
 
 @pytest.mark.parametrize("outcome", [Pending("it copies", "1 of 3 tables"), Unknown("it timed out")])
-def test_what_is_under_way_is_no_event_yet(outcome) -> None:
-    events = Told(1, 2, 3)
-    events.sees(mesh((1, 2, 4), (3,)))
+def test_pending_or_unknown_action_has_no_event(outcome) -> None:
+    events = PlannedEvents(1, 2, 3)
+    events.observe(mesh((1, 2, 4), (3,)))
     events.did({prune(4, 1): outcome})
     events.did({connect(3, 1): outcome})
     assert events.all() == []

@@ -19,8 +19,8 @@ pytestmark = pytest.mark.timeout(60)
 
 
 @contextmanager
-def room_for(size: int) -> Iterator[None]:
-    """No file gets larger than that, as on a disk that is full then."""
+def file_size_limit(size: int) -> Iterator[None]:
+    """Limit the size of files, to simulate a disk that fills up."""
     soft, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (size, hard))
     try:
@@ -29,22 +29,22 @@ def room_for(size: int) -> Iterator[None]:
         resource.setrlimit(resource.RLIMIT_FSIZE, (soft, hard))
 
 
-def test_an_event_that_found_no_room_spoils_no_other_one(tmp_path: Path) -> None:
+def test_partly_written_event_does_not_corrupt_later_events(tmp_path: Path) -> None:
     file = tmp_path / "events"
     events = EventsFile("chat", str(file), lambda event: event)
     events.append({"event": "first"})
-    with room_for(file.stat().st_size + 10):
+    with file_size_limit(file.stat().st_size + 10):
         events.append({"event": "cut off"})
         events.append({"event": "not at all"})
     assert len(events.problems) == 1
-    assert events.problems[0].startswith("not every event could be written to events_file: ")
+    assert events.problems[0].startswith("some events could not be written to events_file: ")
     events.append({"event": "second"})
     events.append({"event": "third"})
     first, _cut_off, *others = file.read_text(encoding="utf-8").splitlines()
     assert [json.loads(line)["event"] for line in (first, *others)] == ["first", "second", "third"]
 
 
-def test_a_pipe_is_not_waited_for(tmp_path: Path) -> None:
+def test_fifo_without_a_reader_does_not_block(tmp_path: Path) -> None:
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
     with pytest.raises(OptionError, match="events_file: '.*pipe': No such device or address"):
@@ -55,4 +55,4 @@ def test_a_pipe_is_not_waited_for(tmp_path: Path) -> None:
     assert json.loads(os.read(reader, 1000)) == {"topology": "chat", "event": "joined"}
     os.close(reader)
     events.append({"event": "left"})
-    assert events.problems == ["not every event could be written to events_file: No such device or address"]
+    assert events.problems == ["some events could not be written to events_file: No such device or address"]

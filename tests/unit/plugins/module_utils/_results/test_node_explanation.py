@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The story of one node, for each way in which it can be in or out."""
+"""The explanation of one node (the result key ``story``) in each state that the node can be in."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, Phase
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, Driver, Phase
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import phases_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.driver import ExecDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
@@ -34,7 +34,7 @@ A, B, C = "app@10.0.0.1", "app@10.0.0.2", "app@10.0.0.3"
 
 
 def _sight(**changes: Any) -> Sight:
-    """Two nodes that are one cluster."""
+    """Build what a run observes of a whole two-node cluster, with the given changes."""
     whole = Sight(
         "dns",
         PHASES,
@@ -45,14 +45,14 @@ def _sight(**changes: Any) -> Sight:
     return whole._replace(**changes)
 
 
-def _told(asked: str, sight: Sight) -> dict[str, str]:
-    return {line["part"]: line["text"] for line in story(asked, sight, {})["lines"]}
+def _explain(query: str, sight: Sight) -> dict[str, str]:
+    return {line["part"]: line["text"] for line in story(query, sight, {})["lines"]}
 
 
-def test_a_healthy_node() -> None:
+def test_healthy_node_passes_all_phases_and_needs_no_action() -> None:
     answered = Answered("app.test. A", "127.0.0.1", 0, 5)
-    told = _told(A, _sight(discovery=replace(_sight().discovery, answers=(answered,))))
-    assert told == {
+    lines = _explain(A, _sight(discovery=replace(_sight().discovery, answers=(answered,))))
+    assert lines == {
         "node": f"{A} is in the cluster",
         "discovery": "dns lists it, ready: app.test. A of 127.0.0.1",
         "address": "10.0.0.1",
@@ -63,45 +63,53 @@ def test_a_healthy_node() -> None:
     }
 
 
-def test_it_ends_with_the_phase_that_failed_and_its_advice() -> None:
+def test_explanation_stops_at_the_failed_phase_and_gives_its_advice() -> None:
     failed = Observation({A: View(A, frozenset())}, {B: Unreachable("rejected", phase="cookie")})
-    told = _told(B, _sight(observation=failed, plan=Plan((), ((A,),))))
-    assert told["node"] == f"{B} is not in the cluster"
-    assert (told["epmd"], told["cookie"]) == ("ok", "rejected")
-    assert "view" not in told
-    assert (told["listed by"], told["not by"]) == ("nobody", A)
-    assert told["plan"] == "nothing before it answers"
-    assert (told["now"], told["see"]) == ("fit the cookie", f"{subject.DOCUMENTATION}/c")
+    lines = _explain(B, _sight(observation=failed, plan=Plan((), ((A,),))))
+    assert lines["node"] == f"{B} is not in the cluster"
+    assert (lines["epmd"], lines["cookie"]) == ("ok", "rejected")
+    assert "view" not in lines
+    assert (lines["listed by"], lines["not by"]) == ("no member", A)
+    assert lines["plan"] == "nothing until the node responds"
+    assert (lines["now"], lines["see"]) == ("fit the cookie", f"{subject.DOCUMENTATION}/c")
 
 
 @pytest.mark.parametrize(
     ("action", "plan", "now"),
     [
-        (Action(PRUNE, C, "not_desired", A, detail="discovery does not list it"), "prune it: discovery", "list it in"),
+        (
+            Action(PRUNE, C, "not_desired", A, detail="discovery does not list it"),
+            "prune it: discovery",
+            "add it to the source",
+        ),
         (
             Action(REFUSE, C, "max_prune", refused=PRUNE, detail="2 would go"),
-            "no prune, which is refused",
-            "list it in",
+            "prune refused (max_prune)",
+            "add it to the source",
         ),
-        (Action(CONNECT, C, "missing", A, detail=f"{A} does not list it"), f"connect it from {A}: ", "list it in"),
+        (
+            Action(CONNECT, C, "missing", A, detail=f"{A} does not list it"),
+            f"connect it from {A}: ",
+            "add it to the source",
+        ),
     ],
 )
-def test_a_member_that_discovery_does_not_list(action: Action, plan: str, now: str) -> None:
-    seen = Observation({A: View(A, frozenset({C}))}, {C: NOT_ASKED})
-    told = _told(C, _sight(observation=seen, plan=Plan((action,), ((A, C),))))
-    assert told["discovery"] == "dns does not list it"
-    assert told["answer"] == NOT_ASKED.reason, "no phase of its own has failed"
-    assert told["plan"].startswith(plan)
-    assert told["now"].startswith(now)
+def test_unlisted_member_shows_its_plan_and_advice(action: Action, plan: str, now: str) -> None:
+    observed = Observation({A: View(A, frozenset({C}))}, {C: NOT_ASKED})
+    lines = _explain(C, _sight(observation=observed, plan=Plan((action,), ((A, C),))))
+    assert lines["discovery"] == "dns does not list it"
+    assert lines["answer"] == NOT_ASKED.reason, "the node was not queried, so no phase failed"
+    assert lines["plan"].startswith(plan)
+    assert now in lines["now"]
 
 
-def test_a_node_that_is_listed_by_another_name() -> None:
-    seen = Observation({A: View(A, frozenset({"app@db"}))}, {B: Unreachable("answers as", answers_as="app@db")})
-    assert f"but {B}, which answers by this name" in _told("app@db", _sight(observation=seen))["discovery"]
+def test_node_listed_under_another_name_is_pointed_out() -> None:
+    observed = Observation({A: View(A, frozenset({"app@db"}))}, {B: Unreachable("answers as", answers_as="app@db")})
+    assert f"lists {B}, which answers under this name" in _explain("app@db", _sight(observation=observed))["discovery"]
 
 
 @pytest.mark.parametrize(
-    ("asked", "meant"),
+    ("query", "expected"),
     [
         (A, (A,)),
         ("APP@10.0.0.1", (A,)),
@@ -113,48 +121,48 @@ def test_a_node_that_is_listed_by_another_name() -> None:
         ("app@10.0.0.9", ()),
     ],
 )
-def test_whom_somebody_means(asked: str, meant: tuple[str, ...]) -> None:
+def test_query_matches_name_address_or_attribute(query: str, expected: tuple[str, ...]) -> None:
     pod = Node(C, "10.0.0.3", attributes={ADDRESSES: ["10.0.0.3", "fd00::7"], "pod_name": "chat-7f9"})
     found = Discovery.complete([Node(A), Node(B), pod])
-    assert nodes_meant(asked, found, Observation({}, {B: Unreachable("no", answers_as="own@name")})) == meant
+    assert nodes_meant(query, found, Observation({}, {B: Unreachable("no", answers_as="own@name")})) == expected
 
 
-def test_nobody_knows_it_and_several_may_be_meant() -> None:
-    assert _told("ap@10.0.0.1", _sight())["node"].endswith(f"did you mean {A}?")
-    assert _told("app", _sight())["node"] == f"'app' may be {A}, {B}: name one of them"
+def test_unknown_or_ambiguous_query_gets_a_hint() -> None:
+    assert _explain("ap@10.0.0.1", _sight())["node"].endswith(f"did you mean {A}?")
+    assert _explain("app", _sight())["node"].startswith(f"'app' matches several nodes: {A}, {B}")
 
 
-def test_a_connect_that_no_member_can_make_is_not_foreseen() -> None:
+def test_connect_to_a_down_node_is_not_predicted() -> None:
     connects = tuple(Action(CONNECT, node, "missing", A) for node in (B, C))
-    seen = Observation({}, {B: Unreachable("it does not run", hopeless=True), C: Unreachable("too far for us")})
-    assert feasible(Plan(connects), seen).actions == connects[1:]
+    observed = Observation({}, {B: Unreachable("it does not run", hopeless=True), C: Unreachable("too far for us")})
+    assert feasible(Plan(connects), observed).actions == connects[1:]
 
 
-def test_each_page_that_is_named_is_there() -> None:
+def test_every_referenced_guide_and_section_exists() -> None:
     beam = phases_of({"transport": "port_forward", "port": None})
     assert beam[0].name == PortForwardError.phase
-    phases = [*beam, *ExecDriver.phases]
+    phases = [*beam, *ExecDriver.phases, *Driver.phases]
     for guide in {*(phase.guide for phase in phases), subject.CONVERGE, subject.STRATEGIES, subject.REFUSED}:
         page, _hash, anchor = guide.partition("#")
-        text = (ROOT / "docs/docsite/rst" / page).read_text()
+        text = (ROOT / subject.DOCUMENTATION / page).read_text()
         titles = re.findall(r"^(.+)\n(?:=+|-+|~+)$", text, re.MULTILINE)
         assert not anchor or anchor in [title.lower().replace(" ", "-") for title in titles], guide
-    documentation = yaml.safe_load((ROOT / "galaxy.yml").read_text())["documentation"]
-    assert documentation.replace("/tree/", "/blob/") == subject.DOCUMENTATION
+    ignored = yaml.safe_load((ROOT / "galaxy.yml").read_text())["build_ignore"]
+    assert not [path for path in ignored if f"{subject.DOCUMENTATION}/".startswith(f"{path}/")], "guides must ship"
 
 
 def test_a_member_of_a_table_is_found_by_any_of_its_names() -> None:
     table = MemberTable("etcd", (Entry("kv3", "fd42", "dead", ("kv3", "10.0.0.3", "10.0.0.3:2380", "fd42")),))
-    seen = Observation({"kv1": View("kv1", frozenset({"kv3"}))}, member_table=table)
-    for asked in ("10.0.0.3", "fd42", "KV3"):
-        assert nodes_meant(asked, Discovery.complete([]), seen) == ("kv3",)
+    observed = Observation({"kv1": View("kv1", frozenset({"kv3"}))}, member_table=table)
+    for query in ("10.0.0.3", "fd42", "KV3"):
+        assert nodes_meant(query, Discovery.complete([]), observed) == ("kv3",)
 
 
-def test_a_dead_member_is_still_on_the_list() -> None:
+def test_dead_member_is_shown_as_still_in_the_member_list() -> None:
     table = MemberTable("etcd", (Entry("kv3", "fd42", "dead"),))
-    seen = Observation({"kv1": View("kv1", frozenset({"kv3"}), down=frozenset({"kv3"}))}, member_table=table)
-    told = _told("kv3", _sight(observation=seen, plan=Plan((), (("kv1",),))))
-    assert told["node"] == "kv3 is on the list of the members, and is dead"
-    assert told["down for"] == "kv1"
-    assert "listed by" not in told
-    assert told["now"] == "list it in the source, if it belongs"
+    observed = Observation({"kv1": View("kv1", frozenset({"kv3"}), down=frozenset({"kv3"}))}, member_table=table)
+    lines = _explain("kv3", _sight(observation=observed, plan=Plan((), (("kv1",),))))
+    assert lines["node"] == "kv3 is in the member list but is dead"
+    assert lines["down for"] == "kv1"
+    assert "listed by" not in lines
+    assert "add it to the source" in lines["now"]

@@ -21,7 +21,7 @@ def recorded(discovery, observation, full=False, rules=EXCLUSIVE, policy=AT_ONCE
     return record, planned
 
 
-def test_a_run_that_found_nothing_to_do() -> None:
+def test_run_without_changes_is_converged_and_has_no_warnings() -> None:
     record, _planned = recorded(discovered(1, 2), mesh((1, 2)))
     result = record.membership_result()
     assert (result["changed"], result["converged"], result["status"]) == (False, True, "complete")
@@ -32,16 +32,14 @@ def test_a_run_that_found_nothing_to_do() -> None:
     assert "plan" not in result
 
 
-def test_what_users_should_know_of_the_source_is_a_warning() -> None:
-    """E7"""
+def test_discovery_note_becomes_a_warning() -> None:
     record, _planned = recorded(dataclasses.replace(discovered(1, 2), notes=("it is large",)), mesh((1, 2)))
     result = record.membership_result()
     assert (result["status"], result["reasons"]) == ("complete", [])
     assert record.warnings == ["topology 'chat': it is large"]
 
 
-def test_who_was_pruned_and_would_come_back_with_what_it_has_stored_is_told() -> None:
-    """E3"""
+def test_prune_of_a_node_that_could_return_warns_about_its_database() -> None:
     for comes_back in (True, False):
         rules = dataclasses.replace(JOINS_ALONE, comes_back=comes_back)
         record, planned = recorded(discovered(1, 2), seen_down(mesh((1, 2, 3)), 3), rules=rules)
@@ -49,22 +47,22 @@ def test_who_was_pruned_and_would_come_back_with_what_it_has_stored_is_told() ->
         result = record.membership_result()
         left = [event["node"] for event in result["events"] if "its database" in event["reason"]]
         assert left == [name(3)] * comes_back
-        told = f"topology 'chat': {name(3)} was pruned: discovery does not list it; delete its database before it is"
-        assert sum(warning.startswith(told) for warning in record.warnings) == comes_back
+        warned = [warning for warning in record.warnings if f"{name(3)} was pruned" in warning]
+        assert ["Delete its database" in warning for warning in warned] == [True] * comes_back
 
 
-def test_a_member_that_was_added_and_has_to_be_started_is_a_change() -> None:
+def test_added_member_that_has_not_started_counts_as_a_change() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1,), (2,)))
     (added,) = planned.connects
     record.record_outcomes({added: Pending("start it", "it is on the list and has not started", is_change=True)})
     result = record.membership_result()
     assert result["changed"]
     assert [link["node"] for link in result["connected"]] == [added.node]
-    told = [(event["event"], event["node"], event["reason"]) for event in result["events"]]
-    assert told == [("added", added.node, "it is on the list and has not started")]
+    events = [(event["event"], event["node"], event["reason"]) for event in result["events"]]
+    assert events == [("added", added.node, "it is on the list and has not started")]
 
 
-def test_every_call_is_told_with_what_became_of_it() -> None:
+def test_steps_list_every_call_with_its_outcome() -> None:
     record, planned = recorded(discovered(1, 2, 3), mesh((1,), (2,), (3,)))
     one, other = planned.connects
     record.record_outcomes({one: Done()})
@@ -77,7 +75,7 @@ def test_every_call_is_told_with_what_became_of_it() -> None:
     assert (steps[1]["reason"], steps[1]["progress"]) == ("it copies its data", "half of it")
 
 
-def test_a_prediction_has_the_stages_in_their_order() -> None:
+def test_predicted_steps_are_in_stage_order() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
     record.predict(planned)
     steps = record.membership_result()["steps"]
@@ -87,7 +85,7 @@ def test_a_prediction_has_the_stages_in_their_order() -> None:
     ]
 
 
-def test_looking_gives_the_plan_instead_of_actions() -> None:
+def test_info_result_has_the_plan_instead_of_changes() -> None:
     record, _planned = recorded(discovered(1, 2), mesh((1,), (2,)))
     result = record.info_result()
     assert result["plan"] == [
@@ -97,18 +95,18 @@ def test_looking_gives_the_plan_instead_of_actions() -> None:
     assert result["converged"] is False
 
 
-def test_the_verdict_is_compared_with_what_an_earlier_run_left() -> None:
-    for earlier, expected in ((None, []), ("whole", []), ("split", ["whole, it was split"])):
+def test_verdict_is_compared_with_the_earlier_runs_verdict() -> None:
+    for earlier, expected in ((None, []), ("whole", []), ("split", ["whole (was split)"])):
         record = RunRecord("chat", False, earlier=Earlier(verdict=earlier))
         record.record_plan(
             discovered(1, 2), mesh((1, 2)), plan(discovered(1, 2), mesh((1, 2)), AT_ONCE, EXCLUSIVE), EXCLUSIVE
         )
         assert [event["reason"] for event in record.membership_result()["events"]] == expected
         assert record.for_next_run.verdict == "whole"
-    assert RunRecord("chat", False, earlier=Earlier(verdict="split")).for_next_run.verdict == "split", "it saw nothing"
+    assert RunRecord("chat", False, earlier=Earlier(verdict="split")).for_next_run.verdict == "split", "no observation"
 
 
-def test_a_prediction_is_told_as_if_it_had_been_done() -> None:
+def test_check_mode_reports_predicted_changes_like_real_changes() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1, 3), (2,)))
     record.predict(planned)
     result = record.membership_result()
@@ -119,7 +117,7 @@ def test_a_prediction_is_told_as_if_it_had_been_done() -> None:
     assert "chat: 2 desired, 2 members, 1 island\n" in result["diff"]["after"]
 
 
-def test_large_views_are_cut_to_those_that_differ_unless_asked_for() -> None:
+def test_large_cluster_returns_only_differing_views_unless_full() -> None:
     everyone = tuple(range(1, 61))
     observation = mesh(everyone)
     views = dict(observation.views)
@@ -129,7 +127,7 @@ def test_large_views_are_cut_to_those_that_differ_unless_asked_for() -> None:
         assert set(record.membership_result()["views"]) == shown
 
 
-def test_what_failed_is_an_event_and_a_warning_and_no_change() -> None:
+def test_failed_connect_gives_an_event_and_a_warning_but_no_change() -> None:
     record, planned = recorded(discovered(1, 2), mesh((1,), (2,)))
     record.record_outcomes(dict.fromkeys(planned.connects, Failed("refused")))
     result = record.membership_result()
@@ -150,7 +148,7 @@ def test_refusals_and_unreachable_nodes_are_warned_of_and_listed() -> None:
     assert any("it is down" in warning for warning in record.warnings)
 
 
-def test_a_failed_discovery_is_neither_converged_nor_empty_success() -> None:
+def test_failed_discovery_is_reported_as_failed_and_not_converged() -> None:
     record = RunRecord("chat", False)
     record.discovery = Discovery.failed(["NXDOMAIN"])
     result = record.membership_result()
@@ -160,4 +158,4 @@ def test_a_failed_discovery_is_neither_converged_nor_empty_success() -> None:
 
 def test_an_empty_discovery_is_warned_of() -> None:
     record, _planned = recorded(Discovery.complete([]), Observation({}))
-    assert any("complete and empty" in warning for warning in record.warnings)
+    assert any("discovery is empty" in warning for warning in record.warnings)

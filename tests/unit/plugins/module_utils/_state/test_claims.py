@@ -46,9 +46,9 @@ def test_state_file_that_is_just_being_created_claims_nothing(tmp_path, monkeypa
     chat, web = (Runs(tmp_path, Cluster(FIVE), topology=topology) for topology in ("chat", "web"))
     web.inspect(FOUR)
 
-    def not_there_yet(place):
+    def raise_not_found(place):
         raise FileNotFoundError(os.path.join(place, "state.json"))
 
-    monkeypatch.setattr(claims, "read_state", not_there_yet)
+    monkeypatch.setattr(claims, "read_state", raise_not_found)
     assert pruned(chat.converge(FOUR)) == [name(5)]
     assert chat.warnings == []

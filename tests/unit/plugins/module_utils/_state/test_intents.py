@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What runs note of the changes of a member table, wherever one of them is stopped."""
+"""The stored intent of a member table change survives concurrent and killed runs."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ THREE = ["kv1", "kv2", "kv3"]
 
 
 class Stopped(BaseException):
-    """The process ends here."""
+    """Simulates the end of the process."""
 
 
 class TableDriver(SimulatedDriver):
-    """``stops``: the run is stopped once something has been changed."""
+    """A simulated table driver. With ``stops``, the run ends right after its first change."""
 
     def __init__(self, voters: Voters) -> None:
         super().__init__(Cluster())
@@ -61,7 +61,7 @@ class TableDriver(SimulatedDriver):
 
 
 class Kv(Runs):
-    """Runs on three members."""
+    """Runs against a simulated etcd cluster of three members."""
 
     def __init__(self, place: Path) -> None:
         super().__init__(place, Cluster(), driver="etcd", policy={"scope": ["kv*"]})
@@ -72,10 +72,10 @@ class Kv(Runs):
     def heal(self, *listed: str) -> MembershipResult:
         record = RunRecord("kv", False)
 
-        async def ask(_attempt: int, _pause: float) -> Discovery:
+        async def poll(_attempt: int, _pause: float) -> Discovery:
             return Discovery.complete([Node(name) for name in listed])
 
-        asyncio.run(Reconciler(self.topology, self.driver, record, ask, self.memory()).converge(False, 5))
+        asyncio.run(Reconciler(self.topology, self.driver, record, poll, self.memory()).converge(False, 5))
         return record.membership_result()
 
 
@@ -84,7 +84,7 @@ def kv(tmp_path: Path) -> Kv:
     return Kv(tmp_path)
 
 
-def test_only_the_run_whose_turn_it_is_strikes_out_what_another_one_was_about_to_change(kv: Kv) -> None:
+def test_only_the_lock_holder_clears_a_stored_intent(kv: Kv) -> None:
     kv.heal(*THREE)
     changing = ClusterLock(str(kv.folder), "2027-01-15 08:00 UTC")
     assert asyncio.run(changing.acquire(0)) is None
@@ -97,7 +97,7 @@ def test_only_the_run_whose_turn_it_is_strikes_out_what_another_one_was_about_to
     assert not kv.memory().table.has_intent
 
 
-def test_a_run_that_is_stopped_after_it_added_a_member_leaves_it_known_as_ours(kv: Kv) -> None:
+def test_member_added_by_a_killed_run_is_recognised_by_the_next_run(kv: Kv) -> None:
     kv.driver.stops = True
     with pytest.raises(Stopped):
         kv.heal(*THREE, "kv4")

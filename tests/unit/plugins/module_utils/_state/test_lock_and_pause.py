@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run at a time changes a cluster, and none does while it is paused."""
+"""Only one run at a time changes a cluster, and no run changes a paused cluster."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ from tests.harness.simulation.runs import Runs, refusals
 
 from .._planner.plans import name, names
 
-_HOLDS = """
+_LOCK_HOLDER_SCRIPT = """
 import asyncio, sys
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
-turn = ClusterLock(sys.argv[1], "2027-01-15 08:00 UTC")
-assert asyncio.run(turn.acquire(0)) is None
+lock = ClusterLock(sys.argv[1], "2027-01-15 08:00 UTC")
+assert asyncio.run(lock.acquire(0)) is None
 print("ours", flush=True)
 sys.stdin.read()
 """
@@ -40,16 +40,16 @@ sys.stdin.read()
 
 @pytest.fixture
 def runs(tmp_path: Path) -> Runs:
-    """Node 3 is to be connected."""
+    """A cluster in which node 3 needs to be connected."""
     return Runs(tmp_path, Cluster(names(1, 2), names(3)))
 
 
 @pytest.fixture
 def holder(runs: Runs) -> Iterator[subprocess.Popen[str]]:
-    """Another process that changes the cluster until it is told to end."""
+    """Another process that holds the cluster lock until the test ends."""
     runs.inspect(names(1, 2, 3))
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
-    command = [sys.executable, "-c", _HOLDS, str(runs.folder)]
+    command = [sys.executable, "-c", _LOCK_HOLDER_SCRIPT, str(runs.folder)]
     with subprocess.Popen(
         command, env=environment, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
     ) as process:
@@ -59,29 +59,29 @@ def holder(runs: Runs) -> Iterator[subprocess.Popen[str]]:
         process.kill()
 
 
-def test_a_second_run_ends_busy_changes_nothing_and_names_the_first(runs: Runs, holder) -> None:
+def test_run_blocked_by_the_lock_reports_busy_and_names_the_holder(runs: Runs, holder) -> None:
     result = runs.converge(names(1, 2, 3))
     assert (result["changed"], result["converged"], result["verdict"]) == (False, False, "split")
     (reason,) = result["reasons"]
     assert reason.startswith("busy: process ")
     assert f"process {holder.pid} on " in reason
-    assert "which began at 2027-01-15 08:00 UTC" in reason
+    assert "started at 2027-01-15 08:00 UTC" in reason
     assert f"process {holder.pid} on " in str(runs.inspect(names(1, 2, 3))["changing"])
 
 
-def test_a_run_with_nothing_to_do_waits_for_nobody(runs: Runs, holder) -> None:
+def test_run_without_changes_does_not_wait_for_the_lock(runs: Runs, holder) -> None:
     assert runs.converge(names(1, 2))["reasons"] == []
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM])
-def test_a_holder_that_is_killed_holds_nothing(runs: Runs, holder, number) -> None:
+def test_lock_is_released_when_its_holder_is_killed(runs: Runs, holder, number) -> None:
     holder.send_signal(number)
     holder.wait()
     assert runs.converge(names(1, 2, 3))["connected"]
     assert runs.inspect(names(1, 2, 3))["changing"] is None
 
 
-def test_on_a_full_disk_a_turn_is_taken_and_ends(runs: Runs, monkeypatch) -> None:
+def test_lock_works_on_a_full_disk(runs: Runs, monkeypatch) -> None:
     runs.inspect(names(1, 2))
     ours, other = (ClusterLock(str(runs.folder), "2027-01-15 08:00 UTC") for _run in range(2))
     monkeypatch.setattr(os, "pwrite", Mock(side_effect=OSError(errno.ENOSPC, "No space left on device")))
@@ -93,13 +93,13 @@ def test_on_a_full_disk_a_turn_is_taken_and_ends(runs: Runs, monkeypatch) -> Non
 
 
 def open_files() -> Iterator[str]:
-    """Their paths. Another thread may close some of them meanwhile."""
+    """Yield the paths of this process's open files. Another thread may close some meanwhile."""
     for number in os.listdir("/proc/self/fd"):
         with contextlib.suppress(FileNotFoundError):
             yield os.readlink(f"/proc/self/fd/{number}")
 
 
-def test_a_turn_without_locks_leaves_no_file_open(runs: Runs, monkeypatch) -> None:
+def test_failed_lock_attempt_leaves_no_file_open(runs: Runs, monkeypatch) -> None:
     runs.inspect(names(1, 2))
     monkeypatch.setattr(fcntl, "flock", Mock(side_effect=OSError(errno.ENOLCK, "No locks available")))
     with pytest.raises(StateError, match="No locks available"):
@@ -107,43 +107,43 @@ def test_a_turn_without_locks_leaves_no_file_open(runs: Runs, monkeypatch) -> No
     assert not [path for path in open_files() if path.startswith(str(runs.folder))]
 
 
-def test_what_another_run_did_between_our_look_and_our_turn_is_not_done_again(runs: Runs, monkeypatch) -> None:
+def test_change_made_by_another_run_before_the_lock_is_not_repeated(runs: Runs, monkeypatch) -> None:
     real = ClusterLock.acquire
 
-    async def after_another_one(ours: ClusterLock, patience: float) -> str | None:
+    async def acquire_after_another_run(ours: ClusterLock, timeout: float) -> str | None:
         if runs.cluster.peers(name(3)):
-            return await real(ours, patience)
+            return await real(ours, timeout)
         other = ClusterLock(str(runs.folder), "2027-01-15 08:00 UTC")
         assert await real(other, 0) is None
         runs.cluster.complete(names(1, 2, 3))
         other.release()
-        return await real(ours, patience)
+        return await real(ours, timeout)
 
-    monkeypatch.setattr(ClusterLock, "acquire", after_another_one)
+    monkeypatch.setattr(ClusterLock, "acquire", acquire_after_another_run)
     result = runs.converge(names(1, 2, 3))
     assert (result["connected"], result["verdict"]) == ([], "whole")
 
 
-def test_a_pause_holds_whatever_the_source_says(runs: Runs) -> None:
-    """A loop reads it anew in each round."""
-    memory = runs.memory()
+def test_pause_is_read_even_after_a_partial_or_failed_discovery(runs: Runs) -> None:
+    """A loop reads the pause again in each round."""
+    state = runs.memory()
     runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
     for discovery in (Discovery.partial([Node(name(1))], ["half"]), Discovery.failed(["SERVFAIL"])):
-        memory.absence.record_discovery(discovery)
-        assert memory.pause.reason()
+        state.absence.record_discovery(discovery)
+        assert state.pause.reason()
 
 
-def test_paused_runs_look_and_tell_and_change_nothing(runs: Runs) -> None:
+def test_paused_run_reports_but_changes_nothing(runs: Runs) -> None:
     runs.memory().pause.set(Pause(runs.clock.now.wall + 7200, "upgrade", "ann"))
     result = runs.converge(names(1, 2, 3))
     assert refusals(result) == {name(3): "paused"}
     assert result["verdict"] == "split"
-    assert "nothing is changed before 2027-01-15 10:00 UTC (upgrade, ann)" in " ".join(runs.warnings)
+    assert "until 2027-01-15 10:00 UTC (upgrade, ann)" in " ".join(runs.warnings)
     runs.clock.passes(7200)
     assert runs.converge(names(1, 2, 3))["connected"]
 
 
-def test_the_later_of_two_pauses_holds(tmp_path: Path) -> None:
+def test_later_of_two_pauses_applies(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2), names(3)), paused_until="2027-01-15T10:00:00Z")
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
     runs.memory().pause.set(Pause(runs.clock.now.wall + 3600))

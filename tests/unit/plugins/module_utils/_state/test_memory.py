@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What one run knows of those before it."""
+"""The state that runs share: absences, recent prunes, history and claims."""
 
 from __future__ import annotations
 
@@ -27,21 +27,21 @@ FIVE = names(1, 2, 3, 4, 5)
 TEN_MINUTES = {"absent_for": 600}
 
 
-def test_three_runs_within_a_minute_with_one_record_less_each_prune_one(tmp_path: Path) -> None:
+def test_max_prune_applies_across_runs(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "1"})
-    went = []
+    removed = []
     for listed in (names(1, 2, 3, 4), names(1, 2, 3), names(1, 2)):
         result = runs.converge(listed)
-        went += pruned(result)
+        removed += pruned(result)
         runs.clock.passes(20)
-    assert went == [name(5)]
+    assert removed == [name(5)]
     assert refusals(result) == {name(3): "max_prune", name(4): "max_prune"}
     runs.clock.passes(300)
     assert pruned(runs.converge(names(1, 2, 3))) == [name(4)]
 
 
 @pytest.mark.parametrize(("interval", "fewest"), [(3600, 4), (200, 4), (60, 11)])
-def test_an_absence_is_counted_over_runs_and_a_gap_as_a_third_at_most(tmp_path, interval, fewest) -> None:
+def test_absence_accumulates_across_runs_with_gaps_capped_at_a_third(tmp_path, interval, fewest) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for number in range(1, fewest + 1):
         result = runs.converge(names(1, 2, 3, 4))
@@ -49,9 +49,9 @@ def test_an_absence_is_counted_over_runs_and_a_gap_as_a_third_at_most(tmp_path, 
         runs.clock.passes(interval)
 
 
-def test_looks_without_a_change_count_and_one_that_lists_the_node_begins_it_anew(tmp_path: Path) -> None:
+def test_inspections_count_towards_absence_and_listing_resets_it(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
-    for _look in range(3):
+    for _poll in range(3):
         runs.inspect(names(1, 2, 3, 4))
         runs.clock.passes(200)
     assert pruned(runs.converge(names(1, 2, 3, 4), check=True)) == [name(5)]
@@ -59,11 +59,11 @@ def test_looks_without_a_change_count_and_one_that_lists_the_node_begins_it_anew
     result = runs.converge(names(1, 2, 3, 4))
     assert refusals(result) == {name(5): "not_yet"}
     assert result["memory"]["missing"] == {name(5): "2027-01-15T08:10:00Z"}
-    assert "missing since 2027-01-15 08:10 UTC, may go from 2027-01-15 08:20 UTC on" in " ".join(runs.warnings)
+    assert "missing since 2027-01-15 08:10 UTC, can be pruned at 2027-01-15 08:20 UTC" in " ".join(runs.warnings)
 
 
 @pytest.mark.parametrize("doubtful", [Discovery.failed(["SERVFAIL"]), Discovery.partial(discovered(1).nodes, ["half"])])
-def test_a_look_that_failed_or_was_partial_neither_counts_nor_resets(tmp_path, doubtful) -> None:
+def test_failed_or_partial_discovery_neither_counts_nor_resets_absence(tmp_path, doubtful) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for listed in (names(1, 2, 3, 4), names(1, 2, 3, 4), names(1, 2, 3, 4), doubtful, names(1, 2, 3, 4)):
         try:
@@ -74,8 +74,8 @@ def test_a_look_that_failed_or_was_partial_neither_counts_nor_resets(tmp_path, d
     assert not runs.cluster.peers(name(5)) or pruned(runs.converge(names(1, 2, 3, 4)))
 
 
-def test_a_node_that_joined_before_the_source_listed_it_is_missing_since_then(tmp_path: Path) -> None:
-    """Its name may be that of an earlier node, since addresses are used again."""
+def test_absence_of_an_unlisted_node_starts_when_it_joins(tmp_path: Path) -> None:
+    """The node may have the name of an earlier node, because addresses are reused."""
     runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5)), policy={**TEN_MINUTES, "max_prune": "100%"})
     for listed in (names(1, 2, 3, 5), *[names(1, 2, 3)] * 8):
         runs.converge(listed)
@@ -84,14 +84,14 @@ def test_a_node_that_joined_before_the_source_listed_it_is_missing_since_then(tm
     runs.cluster.complete(names(1, 2, 3, 5))
     runs.cluster.alive.add(name(4))
     runs.cluster.complete(names(1, 2, 3, 4, 5))
-    for _look in range(3):
+    for _poll in range(3):
         assert refusals(runs.converge(names(1, 2, 3))) == {name(4): "not_yet", name(5): "not_yet"}
         runs.clock.passes(200)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {}
     assert runs.cluster.island(name(1)) == names(1, 2, 3, 4)
 
 
-def test_a_new_server_under_the_name_of_a_pruned_one_is_missing_since_it_joined(tmp_path: Path) -> None:
+def test_new_node_with_a_pruned_name_does_not_inherit_its_absence(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _run in range(4):
         runs.clock.passes(200)
@@ -101,7 +101,7 @@ def test_a_new_server_under_the_name_of_a_pruned_one_is_missing_since_it_joined(
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
 
 
-def test_looks_at_an_empty_list_neither_count_nor_begin_an_absence(tmp_path: Path) -> None:
+def test_empty_discoveries_neither_start_nor_extend_an_absence(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5))
     for listed in (*[names()] * 9, names(1, 2, 3, 4), names()):
@@ -115,10 +115,10 @@ def test_looks_at_an_empty_list_neither_count_nor_begin_an_absence(tmp_path: Pat
     assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
-def test_looks_at_a_list_of_which_nobody_answers_do_not_count(tmp_path: Path) -> None:
+def test_discoveries_whose_nodes_are_all_unreachable_do_not_count(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5, 9))
-    for _look in range(9):
+    for _poll in range(9):
         runs.clock.passes(200)
         with pytest.raises(RoundAborted):
             runs.inspect(names(9))
@@ -130,7 +130,7 @@ def events(result: Mapping[str, Any]) -> list[tuple[str, str]]:
     return [(event["event"], event["node"]) for event in result["events"] if event["node"]]
 
 
-def test_who_left_and_is_back_has_come_back_and_does_not_leave_again(tmp_path: Path) -> None:
+def test_pruned_node_that_returns_gives_came_back_instead_of_left(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE))
     assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
     for _run in range(2):
@@ -144,7 +144,7 @@ def test_who_left_and_is_back_has_come_back_and_does_not_leave_again(tmp_path: P
     assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
 
 
-def test_the_history_has_what_was_changed_and_by_which_run(tmp_path: Path) -> None:
+def test_history_records_each_change_and_its_run(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5), names(4)))
     runs.converge(names(1, 2, 3, 4))
     runs.converge(names(1, 2, 3, 4))
@@ -153,7 +153,7 @@ def test_the_history_has_what_was_changed_and_by_which_run(tmp_path: Path) -> No
     assert all("@" in change["run"] and change["time"] for change in changes)
 
 
-def test_the_verdict_of_the_last_run_is_known_to_the_next(tmp_path: Path) -> None:
+def test_verdict_of_the_last_converge_run_is_stored(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2)))
     assert runs.memory().run_log.verdict is None
     runs.converge(names(1, 2, 3))
@@ -170,24 +170,24 @@ def test_two_topologies_over_one_mesh_do_not_prune_each_others_nodes(tmp_path: P
     other = Runs(tmp_path, cluster, one.clock, topology="web", policy={"max_prune": "100%"})
     other.inspect(names(4, 5))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
-    assert "topology 'web' lists it" in " ".join(one.warnings)
+    assert "topology 'web' manages the same cluster" in " ".join(one.warnings)
     assert set(refusals(other.converge(names(4, 5))).values()) == {"claimed"}
 
 
 def sharing_a_mesh(place: Path, **options: Any) -> tuple[Runs, Runs]:
-    """One topology that lists nodes 1 to 3, and another one with these options, for the rest of the mesh."""
+    """Return two topologies of one mesh: one for nodes 1 to 3, and one with these options for the other nodes."""
     one = Runs(place, Cluster(FIVE), policy={"max_prune": "100%"})
     return one, Runs(place, one.cluster, one.clock, topology="web", **options)
 
 
-def test_what_a_partial_discovery_lists_is_claimed_along_with_what_was_claimed_before(tmp_path: Path) -> None:
+def test_partial_discovery_adds_claims_and_keeps_earlier_claims(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path)
     other.inspect(Discovery.partial([Node(name(4))], ["a namespace is forbidden"]))
     other.inspect(Discovery.partial([Node(name(5))], ["another one is"]))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
 
 
-def test_a_source_that_fails_for_days_loses_no_claim_as_long_as_its_topology_has_runs(tmp_path: Path) -> None:
+def test_claims_survive_a_failing_source_while_the_topology_still_runs(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path, policy={"prune": False})
     other.converge(names(5))
     for _run in range(6):
@@ -200,7 +200,7 @@ def test_a_source_that_fails_for_days_loses_no_claim_as_long_as_its_topology_has
 
 
 def answered(asked: float, ttl: float, *listed: int) -> Discovery:
-    """From a nameserver that may have a cache."""
+    """Build a discovery from a nameserver that may cache its answers."""
     return replace(discovered(*listed), answers=(Answered("app.example.test A", "127.0.0.53:53", asked, ttl),))
 
 
@@ -218,7 +218,7 @@ def answered(asked: float, ttl: float, *listed: int) -> Discovery:
         (Discovery.complete([Node(name(4))], authoritative=False), {"prune_unauthoritative": True}, 2),
     ],
 )
-def test_a_claim_lasts_until_its_topology_would_let_the_node_go(tmp_path: Path, later, policy, fewest) -> None:
+def test_claim_lasts_until_its_topology_would_prune_the_node(tmp_path: Path, later, policy, fewest) -> None:
     one, other = sharing_a_mesh(tmp_path, policy=policy)
     other.inspect(names(4, 5))
     for number in range(1, 50 if fewest is None else fewest + 1):
@@ -228,7 +228,7 @@ def test_a_claim_lasts_until_its_topology_would_let_the_node_go(tmp_path: Path, 
         assert pruned(result) == ([name(5)] if number == fewest else []), number
 
 
-def test_a_claim_lasts_anew_once_the_node_is_listed_again(tmp_path: Path) -> None:
+def test_claim_is_renewed_when_the_node_is_listed_again(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path)
     for listed in (names(4, 5), names(4), names(4, 5), names(4)):
         one.clock.passes(60)
@@ -237,7 +237,7 @@ def test_a_claim_lasts_anew_once_the_node_is_listed_again(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize(("first", "then", "stay"), [((31, 29), (32, 28), True), ((61, 29), (121, 29), False)])
-def test_what_a_cache_may_have_answered_ends_no_claim(tmp_path: Path, first, then, stay) -> None:
+def test_cached_answers_do_not_end_a_claim(tmp_path: Path, first, then, stay) -> None:
     one, other = sharing_a_mesh(tmp_path)
     other.inspect(answered(30, 30, 4, 5))
     for asked, ttl in (first, then):
@@ -246,8 +246,8 @@ def test_what_a_cache_may_have_answered_ends_no_claim(tmp_path: Path, first, the
     assert (refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}) == stay
 
 
-class Witnessed(Runs):
-    """Those of a source whose list lacks a node that a second witness lists, which only confirmations ask."""
+class CrossCheckedRuns(Runs):
+    """Runs whose source omits a node that the cross-check finds. Only confirming discoveries query the cross-check."""
 
     running = names(5)
 
@@ -255,15 +255,15 @@ class Witnessed(Runs):
         return replace(found, still_running=self.running) if attempt else found
 
 
-def test_a_node_that_a_second_witness_lists_stays_claimed(tmp_path: Path) -> None:
-    everybody = {"max_prune": "100%"}
-    one = Runs(tmp_path, Cluster(FIVE), policy=everybody)
+def test_node_found_by_the_cross_check_stays_claimed(tmp_path: Path) -> None:
+    unlimited = {"max_prune": "100%"}
+    one = Runs(tmp_path, Cluster(FIVE), policy=unlimited)
     config = {"namespace": "b", "service_name": "web", "node_basename": "app", "lookup": "endpoint_slices"}
-    options = {"topology": "web", "strategy": "kubernetes", "config": config, "policy": everybody}
-    other = Witnessed(tmp_path, one.cluster, one.clock, **options)
+    options = {"topology": "web", "strategy": "kubernetes", "config": config, "policy": unlimited}
+    other = CrossCheckedRuns(tmp_path, one.cluster, one.clock, **options)
     other.inspect(names(3, 4, 5))
     for _run in range(3):
-        for _look in range(3):
+        for _poll in range(3):
             one.clock.passes(60)
             other.inspect(names(3, 4))
             assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
@@ -274,7 +274,7 @@ def test_a_node_that_a_second_witness_lists_stays_claimed(tmp_path: Path) -> Non
     assert pruned(one.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
-def test_what_a_topology_listed_before_somebody_edited_it_keeps_nobody_for_long(tmp_path: Path) -> None:
+def test_claims_from_before_a_topology_was_edited_expire_after_an_hour(tmp_path: Path) -> None:
     before = Runs(tmp_path, Cluster(FIVE))
     before.converge(FIVE)
     before.clock.passes(60)
@@ -286,8 +286,8 @@ def test_what_a_topology_listed_before_somebody_edited_it_keeps_nobody_for_long(
 
 
 @pytest.mark.parametrize("interval", [60, 6 * 3600])
-def test_two_topologies_of_one_name_that_share_most_nodes_do_not_prune_each_others(tmp_path: Path, interval) -> None:
-    """As with two inventories, each for a region and the nodes that both share."""
+def test_overlapping_topologies_with_the_same_name_keep_their_claims(tmp_path: Path, interval) -> None:
+    """This happens with two inventories that each cover one region plus some shared nodes."""
     one = Runs(tmp_path, Cluster(names(1, 2, 3, 4)))
     other = Runs(tmp_path, one.cluster, one.clock, policy={"scope": ["*"]})
     for _run in range(3):
@@ -297,14 +297,14 @@ def test_two_topologies_of_one_name_that_share_most_nodes_do_not_prune_each_othe
         one.clock.passes(interval - 30)
 
 
-def test_two_topologies_of_one_name_that_list_a_part_each_do_not_prune_each_others_nodes(tmp_path: Path) -> None:
+def test_topologies_with_the_same_name_and_different_nodes_keep_their_claims(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
     other = Runs(tmp_path, one.cluster, one.clock, policy={"max_prune": "100%", "scope": ["*"]})
     other.inspect(names(3, 4, 5))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
 
 
-def test_nodes_of_one_name_in_another_cluster_claim_nothing(tmp_path: Path) -> None:
+def test_same_node_name_in_another_cluster_is_not_a_claim(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(names(1, 2, 5)))
     other = Runs(tmp_path, Cluster(names(5, 6, 7)), one.clock, topology="staging")
     other.converge(names(5, 6, 7))
@@ -312,8 +312,8 @@ def test_nodes_of_one_name_in_another_cluster_claim_nothing(tmp_path: Path) -> N
 
 
 @pytest.mark.parametrize(("later", "goes"), [(60, True), (3600, False)])
-def test_nodes_of_the_same_names_at_other_addresses_are_another_cluster(tmp_path: Path, later, goes) -> None:
-    """As with StatefulSets in production and staging. After an hour all of them may have been started anew."""
+def test_same_names_at_other_addresses_count_as_another_cluster(tmp_path: Path, later, goes) -> None:
+    """This happens with StatefulSets in production and staging. After an hour, all pods may have new addresses."""
 
     def listed(network: str, *numbers: int) -> Discovery:
         return Discovery.complete([Node(name(number), f"{network}.{number}") for number in numbers])
@@ -327,32 +327,37 @@ def test_nodes_of_the_same_names_at_other_addresses_are_another_cluster(tmp_path
     assert refusals(result) == ({} if goes else {name(5): "claimed"})
 
 
-def is_newer(content: bytes) -> bytes:
+def with_newer_version(content: bytes) -> bytes:
     return json.dumps({**json.loads(content), "version": 2}).encode()
 
 
 @pytest.mark.parametrize(
     "damage",
-    [lambda content: content[:-30], lambda content: content.replace(b":", b";"), is_newer, lambda _content: b""],
+    [
+        lambda content: content[:-30],
+        lambda content: content.replace(b":", b";"),
+        with_newer_version,
+        lambda _content: b"",
+    ],
     ids=["cut off", "damaged", "newer", "empty"],
 )
-def test_the_claims_of_another_topology_outlive_its_file_for_a_day(tmp_path: Path, damage) -> None:
+def test_unreadable_state_file_of_another_topology_blocks_prunes_for_a_day(tmp_path: Path, damage) -> None:
     one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
-    one.clock.jumps(time.time() - one.clock.now.wall)  # to that of the file system
+    one.clock.jumps(time.time() - one.clock.now.wall)  # match the file system's clock
     other = Runs(tmp_path, one.cluster, one.clock, topology="web")
     other.inspect(names(1, 5))
     file = other.folder / "state.json"
     file.write_bytes(damage(file.read_bytes()))
     result = one.converge(names(1, 2, 3), check=True)
     assert refusals(result) == {name(4): "claimed", name(5): "claimed"}
-    assert f"the file in {other.folder} is damaged, or of a newer" in " ".join(one.warnings)
+    assert f"{other.folder} (option memory) is damaged" in " ".join(one.warnings)
     one.clock.passes(86400 + 60)
     assert pruned(one.converge(names(1, 2, 3))) == sorted(names(4, 5))
     assert "is damaged" not in " ".join(one.warnings)
 
 
 @pytest.mark.parametrize("number", [errno.EMFILE, errno.ENOMEM, errno.EIO], ids=errno.errorcode.get)
-def test_nobody_is_pruned_while_the_other_topologies_cannot_be_listed(tmp_path: Path, monkeypatch, number) -> None:
+def test_nothing_is_pruned_while_the_state_directory_cannot_be_listed(tmp_path: Path, monkeypatch, number) -> None:
     def refuse(_path: str) -> None:
         raise OSError(number, os.strerror(number))
 
@@ -366,12 +371,12 @@ def test_nobody_is_pruned_while_the_other_topologies_cannot_be_listed(tmp_path: 
     assert pruned(one.converge(names(1, 2, 3))) == [name(4)]
 
 
-def test_two_inventories_with_a_topology_of_one_name_do_not_age_each_others_absences(tmp_path: Path) -> None:
+def test_clusters_that_share_a_state_file_do_not_extend_each_others_absences(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(names(1, 2, 3)), policy=TEN_MINUTES)
     other = Runs(tmp_path, Cluster(names(7, 8, 9)), one.clock, policy=TEN_MINUTES)
     assert one.folder == other.folder
     one.inspect(names(1, 2, 3))
-    for _look in range(9):
+    for _poll in range(9):
         one.clock.passes(300)
         other.inspect(names(7, 8, 9))
     assert refusals(one.converge(names(1, 2))) == {name(3): "not_yet"}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A memory that is lost, damaged or in the way costs patience. It never costs a member, and never a run."""
+"""Lost, damaged or unusable state only delays a prune. It never removes a member or fails a run."""
 
 from __future__ import annotations
 
@@ -36,15 +36,15 @@ TEN_MINUTES = {"absent_for": 600}
 
 @pytest.fixture
 def runs(tmp_path: Path) -> Runs:
-    """Node 5 has been missing for so long that it may go with the next look."""
+    """Runs in which node 5 has been absent so long that the next poll allows pruning it."""
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
-    for _look in range(3):
+    for _poll in range(3):
         runs.inspect(names(1, 2, 3, 4))
         runs.clock.passes(200)
     return runs
 
 
-def test_the_next_look_is_the_one_that_counts(runs: Runs) -> None:
+def test_intact_state_prunes_at_the_next_poll(runs: Runs) -> None:
     assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
@@ -61,7 +61,7 @@ def test_the_next_look_is_the_one_that_counts(runs: Runs) -> None:
     ],
     ids=lambda content: repr(content[:20]),
 )
-def test_garbage_in_its_place_is_said_and_counting_begins_anew(runs: Runs, content: bytes) -> None:
+def test_corrupt_state_file_is_reported_and_resets_absences(runs: Runs, content: bytes) -> None:
     (runs.folder / "state.json").write_bytes(content)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
     assert ("is damaged" in " ".join(runs.warnings)) == bool(content)
@@ -69,7 +69,7 @@ def test_garbage_in_its_place_is_said_and_counting_begins_anew(runs: Runs, conte
     assert "is damaged" not in " ".join(runs.warnings)
 
 
-def test_wherever_the_file_is_cut_off_no_member_goes(runs: Runs) -> None:
+def test_truncated_state_file_never_causes_a_prune(runs: Runs) -> None:
     file = runs.folder / "state.json"
     whole = file.read_bytes()
     for end in range(0, len(whole), 7):
@@ -78,7 +78,7 @@ def test_wherever_the_file_is_cut_off_no_member_goes(runs: Runs) -> None:
 
 
 @pytest.mark.parametrize("value", [None, "x", -1, 1e999, True, [], {}, [["x"]]], ids=repr)
-def test_whichever_value_is_another_one_the_run_goes_on(runs: Runs, value: object) -> None:
+def test_run_survives_any_value_of_the_wrong_type_in_the_state_file(runs: Runs, value: object) -> None:
     file = runs.folder / "state.json"
     whole = json.loads(file.read_text())
     for key in whole:
@@ -89,28 +89,28 @@ def test_whichever_value_is_another_one_the_run_goes_on(runs: Runs, value: objec
         runs.inspect(names(1, 2, 3, 4))
 
 
-def leaves(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ...]]:
-    """Where the numbers and texts of a JSON document are."""
+def leaf_paths(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ...]]:
+    """Yield the path to each scalar in a JSON document."""
     if isinstance(value, (dict, list)):
         for key, inner in value.items() if isinstance(value, dict) else enumerate(value):
-            yield from leaves(inner, (*path, key))
+            yield from leaf_paths(inner, (*path, key))
     else:
         yield path
 
 
 @pytest.mark.parametrize("value", [1e100, -1e100, 1e14, -1e14, 10**400], ids=lambda value: f"{str(value)[:6]}")
-def test_whichever_number_is_too_large_the_run_goes_on(runs: Runs, value: float) -> None:
+def test_run_survives_any_oversized_number_in_the_state_file(runs: Runs, value: float) -> None:
     runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     whole = file.read_text()
-    for *path, last in leaves(json.loads(whole)):
+    for *path, last in leaf_paths(json.loads(whole)):
         damaged = json.loads(whole)
         functools.reduce(operator.getitem, path, damaged)[last] = value
         file.write_text(json.dumps(damaged))
         runs.inspect(names(1, 2, 3, 4))
 
 
-def test_the_longest_pause_that_can_be_asked_for_is_remembered(runs: Runs) -> None:
+def test_longest_possible_pause_is_stored(runs: Runs) -> None:
     runs.memory().pause.set(Pause(runs.clock.now.wall + duration_of("for", "999999999d")))
     assert runs.memory().pause.reason()
 
@@ -124,38 +124,38 @@ def test_the_longest_pause_that_can_be_asked_for_is_remembered(runs: Runs) -> No
     ],
     ids=" ".join,
 )
-def test_what_an_earlier_version_wrote_costs_no_pause(runs: Runs, earlier: dict[str, Any]) -> None:
-    """What is None here was not written at all."""
+def test_state_file_of_an_older_version_keeps_its_pause(runs: Runs, earlier: dict[str, Any]) -> None:
+    """A value of None means that the older version did not write the key."""
     runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     content = {**json.loads(file.read_text()), **earlier}
     file.write_text(json.dumps({key: value for key, value in content.items() if earlier.get(key, "") is not None}))
-    memory = runs.memory()
-    assert memory.pause.reason()
-    assert not memory.problems
-    assert memory.table.has_intent == ("intent" in earlier and earlier["intent"] is not None)
+    state = runs.memory()
+    assert state.pause.reason()
+    assert not state.problems
+    assert state.table.has_intent == ("intent" in earlier and earlier["intent"] is not None)
 
 
-def test_a_file_of_a_newer_version_is_left_alone(runs: Runs) -> None:
+def test_state_file_of_a_newer_version_is_not_overwritten(runs: Runs) -> None:
     file = runs.folder / "state.json"
     newer = json.dumps({**json.loads(file.read_text()), "version": 2})
     file.write_text(newer)
-    memory = open_state(runs.topology, str(runs.folder.parent))
-    assert "is of a newer selfheal.cluster" in memory.problems[0]
+    state = open_state(runs.topology, str(runs.folder.parent))
+    assert "by a newer selfheal.cluster" in state.problems[0]
     assert file.read_text() == newer
 
 
-def test_thrown_away_in_the_middle_of_an_absence(runs: Runs) -> None:
+def test_deleted_state_file_resets_absences(runs: Runs) -> None:
     (runs.folder / "state.json").unlink()
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
 
 
 class Killed(BaseException):
-    """What SIGKILL is to a process: nothing after it is done."""
+    """Simulates SIGKILL: no ordinary exception handler runs."""
 
 
 def killing(real: Callable[..., Any], after: int) -> Callable[..., Any]:
-    """The same function, at whose call after so many others the process is killed."""
+    """Wrap a function so that it raises Killed after ``after`` successful calls."""
     calls = itertools.count()
 
     def call(*arguments: Any, **keywords: Any) -> Any:
@@ -167,7 +167,7 @@ def killing(real: Callable[..., Any], after: int) -> Callable[..., Any]:
 
 
 @pytest.mark.parametrize("call", ["open", "replace", "fsync", "pwrite"])
-def test_killed_at_any_write_the_next_run_reads_a_whole_file(tmp_path: Path, monkeypatch, call) -> None:
+def test_state_file_stays_valid_if_the_run_is_killed_at_any_write(tmp_path: Path, monkeypatch, call) -> None:
     runs = Runs(tmp_path, Cluster(FIVE))
     for after in itertools.count():
         runs.cluster.complete(FIVE)
@@ -184,7 +184,7 @@ def test_killed_at_any_write_the_next_run_reads_a_whole_file(tmp_path: Path, mon
 
 
 @pytest.mark.parametrize("call", ["open", "replace", "pwrite"])
-def test_killed_while_the_history_is_made_shorter_its_newer_half_stays(tmp_path: Path, monkeypatch, call) -> None:
+def test_history_keeps_its_newer_half_if_the_run_is_killed_while_trimming_it(tmp_path: Path, monkeypatch, call) -> None:
     runs = Runs(tmp_path, Cluster(FIVE))
     runs.inspect(FIVE)
     file = runs.folder / "changes.jsonl"
@@ -204,7 +204,7 @@ def test_killed_while_the_history_is_made_shorter_its_newer_half_stays(tmp_path:
 
 
 @pytest.mark.parametrize("number", [errno.ENOSPC, errno.EROFS, errno.EACCES, errno.EDQUOT])
-def test_what_cannot_be_written_is_not_believed(runs: Runs, monkeypatch, number) -> None:
+def test_absences_are_discarded_if_the_state_file_cannot_be_written(runs: Runs, monkeypatch, number) -> None:
     def refuse(*_arguments, **_keywords):
         raise OSError(number, os.strerror(number))
 
@@ -216,7 +216,7 @@ def test_what_cannot_be_written_is_not_believed(runs: Runs, monkeypatch, number)
 
 
 def refusing(real: Callable[..., Any], number: int, path: str) -> Callable[..., Any]:
-    """The same function, but for one path."""
+    """Wrap a function so that it raises OSError for one path."""
 
     def call(*arguments: Any, **keywords: Any) -> Any:
         if str(arguments[0]).endswith(path):
@@ -234,69 +234,71 @@ def refusing(real: Callable[..., Any], number: int, path: str) -> Callable[..., 
         (builtins, "open", errno.EIO, "state.json"),
     ],
 )
-def test_a_run_that_cannot_write_loses_nothing_that_is_remembered(
+def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
     runs: Runs, monkeypatch, module, function, number, path
 ) -> None:
-    memory = runs.memory()
-    memory.prune_budget.reserve(names(4))
-    memory.table.store_intent("connect", name(6), name(1))
-    memory.pause.set(Pause(runs.clock.now.wall + 7200))
-    memory = runs.memory()
+    state = runs.memory()
+    state.prune_budget.reserve(names(4))
+    state.table.store_intent("connect", name(6), name(1))
+    state.pause.set(Pause(runs.clock.now.wall + 7200))
+    state = runs.memory()
     with monkeypatch.context() as patched:
         patched.setattr(module, function, refusing(getattr(module, function), number, path))
-        memory.absence.record_discovery(discovered(1, 2, 3, 4, 5))
-        assert os.strerror(number) in memory.problems[0]
+        state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
+        assert os.strerror(number) in state.problems[0]
     later = runs.memory()
     assert later.pause.reason()
     assert later.prune_budget.spent() == names(4)
     assert later.table.pending_change(lambda _asked: False)
     later.pause.set(None)
     later.prune_budget.release(names(4))
-    assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}, "it was listed meanwhile"
+    assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}, (
+        "the run that could not write saw the node listed"
+    )
 
 
-def test_what_a_run_could_not_write_it_writes_later(runs: Runs, monkeypatch) -> None:
-    memory = runs.memory()
+def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, monkeypatch) -> None:
+    state = runs.memory()
     with monkeypatch.context() as patched:
         patched.setattr(os, "replace", refusing(os.replace, errno.ENOSPC, "state.json.new"))
-        memory.store.retry_file()
-        memory.prune_budget.reserve(names(4))
-        memory.table.store_intent("connect", name(6), name(1))
+        state.store.retry_file()
+        state.prune_budget.reserve(names(4))
+        state.table.store_intent("connect", name(6), name(1))
         runs.clock.passes(60)
-        memory.store.retry_file()
-        memory.absence.record_discovery(discovered(1, 2, 3, 4, 5))
-        assert memory.prune_budget.spent() == names(4)
+        state.store.retry_file()
+        state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
+        assert state.prune_budget.spent() == names(4)
     runs.memory().prune_budget.reserve(names(3))
-    memory.store.retry_file()
-    memory.absence.record_discovery(discovered(1, 2, 3))
-    assert memory.prune_budget.spent() == names(3, 4)
+    state.store.retry_file()
+    state.absence.record_discovery(discovered(1, 2, 3))
+    assert state.prune_budget.spent() == names(3, 4)
     assert runs.memory().prune_budget.spent() == names(3, 4)
     assert runs.memory().table.pending_change(lambda _asked: False)
 
 
-def test_without_a_file_that_can_be_written_absences_count_in_the_run_alone(runs: Runs, monkeypatch) -> None:
+def test_absences_count_within_one_run_if_the_file_is_read_only(runs: Runs, monkeypatch) -> None:
     monkeypatch.setattr(os, "replace", refusing(os.replace, errno.EROFS, "state.json.new"))
-    memory = runs.memory()
-    for _look in range(4):
-        memory.store.retry_file()
-        memory.absence.record_discovery(discovered(1, 2, 3, 4))
-        memory.absence.record_members(mesh((1, 2, 3, 4, 5)))
+    state = runs.memory()
+    for _poll in range(4):
+        state.store.retry_file()
+        state.absence.record_discovery(discovered(1, 2, 3, 4))
+        state.absence.record_members(mesh((1, 2, 3, 4, 5)))
         runs.clock.passes(200)
-    assert memory.absence.evidence({}).seconds(name(5)) == 600
+    assert state.absence.evidence({}).seconds(name(5)) == 600
 
 
-def test_without_locks_it_says_so_and_the_run_goes_on(runs: Runs, monkeypatch) -> None:
+def test_run_warns_and_continues_without_file_locks(runs: Runs, monkeypatch) -> None:
     def no_locks(*_arguments):
         raise OSError(errno.ENOLCK, os.strerror(errno.ENOLCK))
 
     monkeypatch.setattr(fcntl, "flock", no_locks)
     runs.cluster.isolate(name(4))
     assert runs.converge(names(1, 2, 3, 4))["connected"]
-    assert "cannot be locked" in " ".join(runs.warnings)
+    assert "does not support file locks" in " ".join(runs.warnings)
 
 
 @pytest.mark.parametrize("years", [1, -1])
-def test_a_clock_that_jumps_a_year_ages_nobody(tmp_path: Path, years) -> None:
+def test_clock_jump_of_a_year_does_not_complete_an_absence(tmp_path: Path, years) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.converge(names(1, 2, 3, 4))
     for starts_anew in (False, True, True):
@@ -305,76 +307,78 @@ def test_a_clock_that_jumps_a_year_ages_nobody(tmp_path: Path, years) -> None:
             runs.clock.starts_anew()
         result = runs.converge(names(1, 2, 3, 4))
         if pruned(result):
-            assert (years, starts_anew) == (1, True), "only four looks that are far apart may prune"
+            assert (years, starts_anew) == (1, True), "a prune needs four polls that are far apart"
 
 
-def _is_a_file(place: Path) -> Path:
-    place.write_text("")
-    return place
+def _make_file(location: Path) -> Path:
+    location.write_text("")
+    return location
 
 
-def _is_a_link(place: Path) -> Path:
-    (place.parent / "elsewhere").mkdir()
-    place.symlink_to(place.parent / "elsewhere")
-    return place
+def _make_symlink(location: Path) -> Path:
+    (location.parent / "elsewhere").mkdir()
+    location.symlink_to(location.parent / "elsewhere")
+    return location
 
 
-def _is_for_everybody(place: Path) -> Path:
-    place.mkdir()
-    place.chmod(0o777)
-    return place
+def _make_world_writable(location: Path) -> Path:
+    location.mkdir()
+    location.chmod(0o777)
+    return location
 
 
-def _is_for_a_group(place: Path) -> Path:
-    place.mkdir()
-    place.chmod(0o770)
-    os.chown(place, -1, os.getegid())
-    return place
+def _make_group_writable(location: Path) -> Path:
+    location.mkdir()
+    location.chmod(0o770)
+    os.chown(location, -1, os.getegid())
+    return location
 
 
-def _is_somebody_elses(place: Path) -> Path:
-    place.mkdir()
-    os.chown(place, 65534, 65534)
-    return place
+def _make_owned_by_other_user(location: Path) -> Path:
+    location.mkdir()
+    os.chown(location, 65534, 65534)
+    return location
 
 
 @pytest.mark.parametrize(
     ("make", "problem"),
     [
-        (_is_a_file, "is a file, not a folder"),
-        (_is_a_link, "is a link: name the folder that it leads to"),
-        (_is_for_everybody, "others may write to"),
+        (_make_file, "is a file"),
+        (_make_symlink, "is a symbolic link"),
+        (_make_world_writable, "chmod go-w"),
         pytest.param(
-            _is_somebody_elses,
+            _make_owned_by_other_user,
             "belongs to another user",
-            marks=pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a folder away"),
+            marks=pytest.mark.skipif(os.geteuid() != 0, reason="only root can change a directory's owner"),
         ),
-        (lambda place: place.relative_to(place.parent), "is not an absolute path"),
+        (lambda location: location.relative_to(location.parent), "is not an absolute path"),
     ],
 )
-def test_a_folder_that_is_of_no_use_is_named_and_the_run_goes_on(tmp_path: Path, make, problem) -> None:
+def test_unusable_state_directory_is_reported_and_the_run_continues(tmp_path: Path, make, problem) -> None:
     runs = Runs(tmp_path, Cluster(FIVE))
     given = str(make(tmp_path / "given"))
-    memory = open_state(runs.topology, given)
-    memory.prune_budget.reserve(names(5))
-    assert memory.prune_budget.spent() == names(5)
-    assert problem in memory.problems[0]
-    assert given in memory.problems[0]
+    state = open_state(runs.topology, given)
+    state.prune_budget.reserve(names(5))
+    assert state.prune_budget.spent() == names(5)
+    assert problem in state.problems[0]
+    assert given in state.problems[0]
 
 
-@pytest.mark.parametrize("make", [_is_a_file, lambda place: Path("/proc/nowhere")])
-def test_a_folder_that_cannot_be_made_keeps_no_run_from_pruning(tmp_path: Path, make) -> None:
+@pytest.mark.parametrize("make", [_make_file, lambda location: Path("/proc/nowhere")])
+def test_state_directory_that_cannot_be_created_does_not_block_pruning(tmp_path: Path, make) -> None:
     runs = Runs(tmp_path, Cluster(FIVE))
     runs.folder = make(tmp_path / "given") / runs.folder.name
     assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
-    assert f"memory: {runs.folder.parent}" in " ".join(runs.warnings)
+    assert f"state directory {runs.folder.parent}" in " ".join(runs.warnings)
 
 
 @pytest.mark.parametrize(
     ("group", "is_used"), [(None, True), (("ann", []), True), (("ann", ["bob"]), False), (("staff", []), False)]
 )
-def test_a_group_may_write_if_nobody_else_is_in_it(tmp_path: Path, monkeypatch, group, is_used) -> None:
-    """The group of a pod has a right to all folders of its volumes."""
+def test_group_writable_directory_is_accepted_only_for_a_private_group(
+    tmp_path: Path, monkeypatch, group, is_used
+) -> None:
+    """Kubernetes gives the pod's group write access to all directories of its volumes."""
 
     def found(_number: int) -> object:
         if not group:
@@ -384,12 +388,12 @@ def test_a_group_may_write_if_nobody_else_is_in_it(tmp_path: Path, monkeypatch, 
     monkeypatch.setattr(grp, "getgrgid", found)
     monkeypatch.setattr(pwd, "getpwuid", lambda _number: SimpleNamespace(pw_name="ann"))
     runs = Runs(tmp_path, Cluster(FIVE))
-    memory = open_state(runs.topology, str(_is_for_a_group(tmp_path / "given")))
-    memory.prune_budget.reserve(names(5))
-    assert bool(memory.folder) == is_used, memory.problems
+    state = open_state(runs.topology, str(_make_group_writable(tmp_path / "given")))
+    state.prune_budget.reserve(names(5))
+    assert bool(state.folder) == is_used, state.problems
 
 
-def test_only_its_owner_reads_it_and_it_holds_no_secret(tmp_path: Path) -> None:
+def test_state_files_are_private_and_hold_no_secret(tmp_path: Path) -> None:
     driver_config = {"cookie": "oatmeal-and-raisins"}
     runs = Runs(tmp_path, Cluster(FIVE), driver="erlang", driver_config=driver_config)
     runs.converge(names(1, 2, 3, 4))

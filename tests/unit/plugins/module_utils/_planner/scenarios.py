@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hypothesis strategies for what the planner is given.
+"""Hypothesis strategies for the planner's inputs.
 
-``worlds`` are clusters that can exist: one or two systems, some of whose members are off the list, down or cut off, and
-a list that differs a bit from them. In most of them there is something to do. ``wild_worlds`` have any views, since
-these come from the members, who may say anything. Both have drivers that exist, unless told otherwise.
+``scenarios`` are realistic: one or two clusters with some unlisted, down or cut-off members, and a slightly different
+node list. Most of them need a change. ``arbitrary_scenarios`` have any views, because members may report anything. By
+default both use the rules of real drivers.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ REAL_RULES = [
     dataclasses.replace(PAIRWISE, leaves_itself=True),
     dataclasses.replace(JOINS_ALONE, comes_back=True),
 ]
-"""Driver exec; erlang in its modes, with a fence, and with a connect of the user's own; ejabberd."""
-LISTS = [rules for rules in REAL_RULES if isinstance(rules, JoinsAlone)]
+"""The rules of the drivers exec, ejabberd and erlang (in each mode, with a fence, and with a custom connect)."""
+SHARED_LIST_RULES = [rules for rules in REAL_RULES if isinstance(rules, JoinsAlone)]
 
 states = st.sampled_from(NODE_STATES)
 some_names = st.sets(st.sampled_from(NAMES))
@@ -57,11 +57,11 @@ any_rules = st.builds(
     joins_alone=st.booleans(),
     comes_back=st.booleans(),
 ).map(rules_of)
-"""What the filter membership_plan takes."""
-lately = st.sets(st.sampled_from(NAMES), max_size=3).map(frozenset)
+"""Any rules that the filter membership_plan accepts."""
+recent_prunes = st.sets(st.sampled_from(NAMES), max_size=3).map(frozenset)
 
 
-class World(NamedTuple):
+class Scenario(NamedTuple):
     discovery: Discovery
     observation: Observation
     policy: Policy
@@ -74,7 +74,7 @@ class World(NamedTuple):
         return plan(*self)
 
 
-OF_THE_LIST: dict[str, Callable[[Any, Discovery, list[str]], Discovery]] = {
+DISCOVERY_OBSTACLES: dict[str, Callable[[Any, Discovery, list[str]], Discovery]] = {
     "unauthoritative": lambda draw, found, _gone: dataclasses.replace(found, authoritative=False),
     "states": lambda draw, found, _gone: dataclasses.replace(
         found, nodes=tuple(node._replace(state=draw(states)) for node in found.nodes)
@@ -86,60 +86,71 @@ OF_THE_LIST: dict[str, Callable[[Any, Discovery, list[str]], Discovery]] = {
     "partial": lambda draw, found, _gone: Discovery.partial(found.nodes, ["a reason"]),
     "empty": lambda draw, found, _gone: Discovery.complete([]),
 }
-OF_THE_POLICY = ["prune", "prune_live", "max_prune", "min_nodes", "scope"]
-OBSTACLES = ["", *OF_THE_LIST, *OF_THE_POLICY, "members", "earlier", "absence", "looks that differ", "lately"]
+POLICY_OBSTACLES = ["prune", "prune_live", "max_prune", "min_nodes", "scope"]
+OBSTACLES = [
+    "",
+    *DISCOVERY_OBSTACLES,
+    *POLICY_OBSTACLES,
+    "members",
+    "earlier",
+    "absence",
+    "sampled polls",
+    "recent prunes",
+]
 any_obstacle = st.sampled_from(OBSTACLES)
 
 
 @st.composite
-def worlds(draw: Any, rules: Any = real_rules, obstacles: Any = any_obstacle) -> World:
-    """In each, one thing at most stands against a prune, besides what the cluster itself does: where two do, the
-    planner could forget one of them, and nobody would see."""
+def scenarios(draw: Any, rules: Any = real_rules, obstacles: Any = any_obstacle) -> Scenario:
+    """Generate a scenario with at most one obstacle to a prune, apart from the state of the cluster.
+
+    With two obstacles, the planner could ignore one of them without any test failing.
+    """
     chosen, obstacle = draw(rules), draw(obstacles)
     observation = draw(_clusters(chosen, steady=obstacle != "members"))
     members = sorted(observation.members | observation.unreachable.keys())
     unlisted = draw(st.sets(st.sampled_from(members), min_size=1, max_size=2))
     desired = set(members) - unlisted
     discovery = Discovery.complete([Node(name) for name in sorted(desired)])
-    if obstacle in OF_THE_LIST:
-        discovery = OF_THE_LIST[obstacle](draw, discovery, sorted(unlisted))
-    again = _lists(desired | draw(few_names)) if obstacle == "earlier" else st.just(discovery)
+    if obstacle in DISCOVERY_OBSTACLES:
+        discovery = DISCOVERY_OBSTACLES[obstacle](draw, discovery, sorted(unlisted))
+    again = _discoveries(desired | draw(few_names)) if obstacle == "earlier" else st.just(discovery)
     earlier = draw(st.lists(again, min_size=2, max_size=2))
     missing = st.sampled_from([300.0, 9000.0, 299.0] if obstacle == "absence" else [300.0, 9000.0])
     absence = Absence(
         missing={name: draw(missing) for name in sorted(unlisted - discovery.names)},
-        samples="a proof" if obstacle == "looks that differ" else "",
+        samples="a proof" if obstacle == "sampled polls" else "",
     )
-    policy = draw(_willing_policies)
-    if obstacle in OF_THE_POLICY:
+    policy = draw(_permissive_policies)
+    if obstacle in POLICY_OBSTACLES:
         policy = dataclasses.replace(policy, **{obstacle: getattr(draw(_any_policies), obstacle)})
     if obstacle == "absence":
         policy = dataclasses.replace(policy, absent_for=300.0, absent_for_live=300.0)
-    recently_pruned = draw(lately) if obstacle == "lately" else frozenset()
-    return World(discovery, observation, policy, chosen, earlier, recently_pruned, absence)
+    recently_pruned = draw(recent_prunes) if obstacle == "recent prunes" else frozenset()
+    return Scenario(discovery, observation, policy, chosen, earlier, recently_pruned, absence)
 
 
 @st.composite
-def wild_worlds(draw: Any, rules: Any = real_rules) -> World:
+def arbitrary_scenarios(draw: Any, rules: Any = real_rules) -> Scenario:
     listed = draw(some_names)
     absence = st.builds(
         Absence,
         missing=st.dictionaries(st.sampled_from(NAMES), st.sampled_from([0.0, 299.0, 300.0, 9000.0])),
         samples=st.sampled_from(["", "", "", "a proof"]),
     )
-    return World(
-        draw(_lists(listed)),
+    return Scenario(
+        draw(_discoveries(listed)),
         draw(_any_views()),
         draw(_any_policies),
         draw(rules),
-        draw(st.lists(some_names.flatmap(_lists) | st.just(Discovery.failed(["a reason"])), max_size=3)),
-        draw(lately),
+        draw(st.lists(some_names.flatmap(_discoveries) | st.just(Discovery.failed(["a reason"])), max_size=3)),
+        draw(recent_prunes),
         draw(absence),
     )
 
 
 @st.composite
-def _lists(draw: Any, names: set[str]) -> Discovery:
+def _discoveries(draw: Any, names: set[str]) -> Discovery:
     nodes = [Node(name, state=draw(states)) for name in sorted(names)]
     authoritative = draw(st.booleans())
     still_running = frozenset(draw(some_names)) if draw(st.integers(0, 3)) == 0 else frozenset()
@@ -150,17 +161,17 @@ def _lists(draw: Any, names: set[str]) -> Discovery:
 
 @st.composite
 def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
-    """One or two systems in which everybody lists all of his own, but for some links, and nodes that know nobody."""
+    """Generate one or two clusters that are fully linked except for some cuts, plus some isolated nodes."""
     kinds = ["one", "one", "one", "alone", "silent"] if steady else ["one", "one", "other", "alone", "silent"]
     sides = {name: draw(st.sampled_from(kinds)) for name in sorted(draw(st.sets(st.sampled_from(NAMES), min_size=3)))}
-    with_silent = draw(st.booleans())  # they belong to system "one", and are dead or out of our reach
+    with_silent = draw(st.booleans())  # they belong to cluster "one", and are dead or unreachable
     dead = {name for name, side in sides.items() if side == "silent" and draw(st.booleans())}
     is_table = isinstance(rules, JoinsAlone)
     views = {}
     for observer in sides:
         if sides[observer] == "silent":
             continue
-        own = _system(sides, sides[observer], with_silent) - {observer}
+        own = _cluster_members(sides, sides[observer], with_silent) - {observer}
         cut = own & frozenset(() if steady else draw(few_names))
         listed, down = own, own & dead
         if is_table:
@@ -181,7 +192,7 @@ def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
     return Observation(views, {name: Unreachable("why", draw(st.booleans())) for name in sides.keys() - views.keys()})
 
 
-def _system(sides: dict[str, str], side: str, with_silent: bool) -> frozenset[str]:
+def _cluster_members(sides: dict[str, str], side: str, with_silent: bool) -> frozenset[str]:
     if side == "alone":
         return frozenset()
     members = {side, "silent"} if side == "one" and with_silent else {side}
@@ -215,7 +226,7 @@ _any_policies = st.builds(
     absent_for=st.sampled_from([0.0, 0.0, 300.0]),
     absent_for_live=st.sampled_from([0.0, 0.0, 300.0]),
 )
-_willing_policies = st.builds(
+_permissive_policies = st.builds(
     Policy,
     prune_live=st.just(True),
     confirmations=st.integers(1, 3),

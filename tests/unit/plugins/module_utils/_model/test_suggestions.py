@@ -31,7 +31,7 @@ NAMES = st.text("abc_", max_size=6)
         ("timeott", "timeout", 1),
     ],
 )
-def test_edits(one: str, other: str, expected: int) -> None:
+def test_edit_distance_is_symmetric_and_as_expected(one: str, other: str, expected: int) -> None:
     assert {edits(*pair) for pair in _both_ways(one, other)} == {expected}
 
 
@@ -40,12 +40,12 @@ def _both_ways(*names: str) -> tuple[tuple[str, ...], ...]:
 
 
 @given(NAMES, NAMES)
-def test_only_equal_names_take_no_edit(one: str, other: str) -> None:
+def test_edit_distance_is_zero_only_for_equal_names(one: str, other: str) -> None:
     assert (edits(one, other) == 0) == (one == other)
     assert abs(len(one) - len(other)) <= edits(one, other) <= max(len(one), len(other))
 
 
-def test_the_nearest_name_is_the_one_with_the_fewest_edits_and_no_name_is_near_to_nonsense() -> None:
+def test_nearest_returns_the_closest_name_or_none() -> None:
     known = ("prune", "prune_live", "protect")
     assert nearest("prun", known) == "prune"
     assert nearest("Prune_Life", known) == "prune_live"
@@ -54,14 +54,14 @@ def test_the_nearest_name_is_the_one_with_the_fewest_edits_and_no_name_is_near_t
     assert nearest("prone_life", known, most=1) is None
 
 
-def test_a_short_name_is_taken_for_a_word_of_a_longer_one_and_not_for_another_short_one() -> None:
+def test_short_name_matches_a_word_of_a_longer_name_but_not_a_distant_short_name() -> None:
     assert nearest("port", ("client_port", "lost")) == "client_port"
     assert nearest("port", ("lost",)) is None
     assert nearest("lots", ("client_port", "lost")) == "lost"
 
 
-def test_options_that_no_spec_has_are_found_at_any_depth() -> None:
-    """H3: what is inside topology_policy is as easily misspelt as its name."""
+def test_unknown_options_are_found_at_any_depth() -> None:
+    """A key inside ``policy`` is as easy to misspell as a top-level option."""
     policy, driver_config = {"prun": True, "min_nodes": 1}, {"tls": {"x": 1}}
     params = {"strategy": "dns", "polcy": {}, "policy": policy, "driver_config": driver_config}
     assert dict(unknown_options(TOPOLOGY_SPEC, params)) == {

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""K7: an address has one text, whatever the spelling and the Python."""
+"""An IP address has one canonical text, regardless of its spelling and the Python version."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from hypothesis import strategies as st
         ("64:ff9b::10.0.0.1", "64:ff9b::a00:1"),
     ],
 )
-def test_one_text_for_each_address(text: str, expected: str) -> None:
+def test_address_is_normalised(text: str, expected: str) -> None:
     assert canonical(text) == expected
 
 
@@ -39,14 +39,14 @@ def test_one_text_for_each_address(text: str, expected: str) -> None:
     ["", "app", "ab", "10.0.0", "10.0.0.256", "10.0.0.01", "::ffff:10.0.0.01", "10.0.0.1.1", "10.0.0.1\n", "fd00::7%1"]
     + ["fd00:::7", "1:2:3:4:5:6:7:8:9", "a::b::c", "\u0661.0.0.1", "x" * 100_000, "a:" * 50_000, None, 7, b"10.0.0.1"],
 )
-def test_what_is_none(text: object) -> None:
+def test_non_address_has_no_canonical_form(text: object) -> None:
     assert canonical(text) is None
 
 
 @given(st.integers(0, 2**128 - 1), st.booleans())
 @example(0xFD << 120 | 1 << 16, True)
 @example(0xFFFF << 32 | 1, False)
-def test_every_spelling_is_read_as_the_same(number: int, upper: bool) -> None:
+def test_all_spellings_of_an_ipv6_address_normalise_to_the_same_text(number: int, upper: bool) -> None:
     address = ipaddress.IPv6Address(number)
     texts = {address.exploded, address.exploded.upper() if upper else str(address), str(address)}
     found = {canonical(text) for text in texts}
