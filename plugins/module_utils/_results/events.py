@@ -121,7 +121,7 @@ class Events:
     def _joins(self) -> Iterator[RunEvent]:
         baselines = [islands for islands in (self._first, self._before) if islands is not None]
         new = frozenset().union(*(joined(islands, self._plan.islands) for islands in baselines))
-        reason = "it is a full member now" if self._has_table else "the node is now a full member"
+        reason = "the node is now a full member" if self._has_table else "the node is now in the largest island"
         for node in sorted(new & self._desired):
             yield run_event("joined", node, reason, self._connected.get(node))
 
