@@ -108,7 +108,7 @@ def test_null_address_from_a_dns_filter_is_not_a_node() -> None:
     with faulty_nameserver(faults.records({"A": ["0.0.0.0"], "AAAA": ["::"]})) as ns:
         found = read(ns.config)
     assert (found.status, found.nodes) == (FAILED, ())
-    assert "no host has this address" in found.reasons[0]
+    assert "it is not a unicast address" in found.reasons[0]
 
 
 @pytest.mark.parametrize(

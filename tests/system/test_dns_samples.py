@@ -161,7 +161,7 @@ def test_answers_that_differ_within_a_run_connect_their_union() -> None:
     run(one_run())
     result = record.membership_result()
     assert result["status"] == "partial"
-    assert "each have a node that the other lacks" in result["reasons"][0]
+    assert "list different nodes" in result["reasons"][0]
     assert len(result["desired"]) > SAMPLE
     assert {refused["reason"] for refused in result["refused"]} <= {"samples"}
     assert not result["pruned"]
@@ -182,7 +182,7 @@ def test_long_lived_cache_leaves_the_prune_unconfirmed_with_a_warning() -> None:
     run(_converge(simulation, record))
     result = record.membership_result()
     assert {refused["reason"] for refused in result["refused"]} == {"unconfirmed"}
-    assert any("a cache may have given an old answer" in warning for warning in record.warnings)
+    assert any("may be cached" in warning for warning in record.warnings)
 
 
 def test_a_confirmation_waits_for_the_cache_within_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -165,8 +165,8 @@ def test_dead_member_is_kept_while_discovered_and_then_removed_from_all_members(
     assert result["pruned"] == predicted["pruned"] == [{"observer": staying[0].name, "node": dead.name}]
     assert whole(staying)
     (left,) = (event for event in result["events"] if event["event"] == "left")
-    assert "delete its database before it is started again" in left["reason"]
-    assert any(dead.name in warning and "delete its database" in warning for warning in result["warnings"])
+    assert "Delete its database" in left["reason"]
+    assert any(dead.name in warning and "Delete its database" in warning for warning in result["warnings"])
     dead.start()
     wait_until(lambda: whole(three_members), 20, "the member to be back, by itself")
     assert outcome(converge_to(three_members)) == (False, True, {})
@@ -182,7 +182,7 @@ def test_dead_member_with_the_only_replica_of_a_table_is_kept(three_members: lis
     wait_down(staying, dead)
     result = converge_to(staying)
     assert outcome(result) == (False, False, {dead.name: "last_copy"})
-    assert any("nobody else has table:archive, or too few do" in warning for warning in result["warnings"])
+    assert any("too few, of table:archive" in warning for warning in result["warnings"])
     result = converge_to(staying, {"accept_loss": ["table:archive"]})
     assert outcome(result) == (True, True, {})
     assert whole(staying)
@@ -196,7 +196,7 @@ def test_live_member_with_the_only_replica_of_a_table_is_kept(three_members: lis
     stray.beam.eval("mnesia:dirty_write({archive, 1, 2})")
     result = converge_to(staying, {"prune_live": True})
     assert outcome(result) == (False, False, {stray.name: "last_copy"})
-    assert any("nobody else has table:archive, or too few do" in warning for warning in result["warnings"])
+    assert any("too few, of table:archive" in warning for warning in result["warnings"])
     result = converge_to(staying, {"prune_live": True, "accept_loss": ["table:archive"]})
     assert outcome(result) == (True, True, {})
     assert whole(staying)
@@ -231,7 +231,7 @@ def test_no_node_joins_or_is_removed_during_a_partition(
     result = converge_to(three_members)
     assert outcome(result) == (False, False, everyone)
     assert list(map(len, result["islands"])) == [1, 1, 1]
-    assert any("do not agree on who is in the cluster and runs" in warning for warning in result["warnings"])
+    assert any("disagree about which members" in warning for warning in result["warnings"])
     third.beam.eval("erlang:set_cookie(node(), another)")
     assert outcome(converge_to([one, other])) == (False, False, everyone)
     assert all(len(node.known()) == 3 for node in three_members)

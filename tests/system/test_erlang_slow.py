@@ -30,7 +30,7 @@ def test_busy_member_is_reported_and_no_node_is_disconnected(count: int) -> None
         assert is_whole(nodes), "no node leaves later either"
         assert lost(nodes) == {}
         assert (result["changed"], result["converged"]) == (False, False)
-        assert any(f"`global` of {busy.name} does not answer" in warning for warning in result["warnings"])
+        assert any(f"`global` on {busy.name} is busy" in warning for warning in result["warnings"])
         assert heal(nodes)["converged"]
 
 

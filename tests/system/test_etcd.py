@@ -216,7 +216,7 @@ def test_a_removal_that_got_no_answer_is_found_out_before_anything_else_is_chang
         wanted = [*staying, newcomer]
         result = heal(wanted, driver_config={"timeout": 1})
         assert (result["pruned"], result["verdict"]) == ([], "no_quorum"), result["warnings"]
-        assert "may have been carried out or not" in " ".join(result["warnings"])
+        assert "is unknown, so nothing more is changed" in " ".join(result["warnings"])
         result = heal(wanted, driver_config={"timeout": 1})
         assert not result["changed"]
         assert set(refusals(result).values()) <= {"unknown", "no_quorum"}, refusals(result)
@@ -374,7 +374,7 @@ def test_without_a_snapshot_nothing_is_changed(tmp_path: Path) -> None:
 
         folder.unlink()
         predicted = heal(staying, check=True, driver_config=config)
-        assert f"would first save a snapshot in {folder}" in " ".join(predicted["warnings"])
+        assert f"a real run would save a snapshot in {folder}" in " ".join(predicted["warnings"])
         assert not folder.exists()
         folder.mkdir(0o700)
         for name in ("kv-20200101T000000Z.db", "other-20200101T000000Z.db"):

@@ -41,7 +41,7 @@ def test_a_server_that_the_source_lists_by_several_names_is_one_member() -> None
         others = [{"name": f"other{number}", "address": address} for number, address in enumerate(addresses)]
         result = heal(members, config={"nodes": [member.node, *others]})
         assert (result["changed"], len(hex_ids(member))) == (False, 1)
-        assert f"other0, other1 gave no answer: it is {member.name}" in " ".join(result["warnings"])
+        assert f"other0, other1 did not respond: it is {member.name}" in " ".join(result["warnings"])
 
 
 def test_a_new_server_with_the_name_of_a_member_that_runs_is_another_one() -> None:

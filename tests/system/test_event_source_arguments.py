@@ -54,7 +54,7 @@ def test_it_reads_what_is_encrypted(tmp_path: Path, monkeypatch: pytest.MonkeyPa
         ({"topologies": {}}, "topologies: is empty"),
         ({"topologies": {"a": STATIC}, "intervall": 1}, "intervall"),
         ({"topologies": {"a": STATIC}, "interval": "often"}, "topology 'a': interval: 'often'"),
-        ({"topologies": {"a": STATIC}, "interval": "ttl"}, "topology 'a': interval: 'ttl' is for records of DNS"),
+        ({"topologies": {"a": STATIC}, "interval": "ttl"}, "topology 'a': interval: 'ttl' needs DNS records"),
         ({"topologies": {"a": STATIC}, "pause": -1}, "pause: '-1' is not between 0 and"),
         ({"topologies": {"a b": STATIC}}, "topology 'a b': a topology's name is"),
         ({"topologies": {"a": {"strategy": "dns", "confg": {}}}}, "topology 'a': confg: is not an option"),

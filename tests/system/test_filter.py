@@ -35,5 +35,5 @@ def test_a_result_of_nodes_info_becomes_a_plan(ansible: Ansible) -> None:
 def test_a_bare_list_is_no_discovery(ansible: Ansible) -> None:
     run = _plan(ansible, "desired.nodes | selfheal.cluster.membership_plan({})", ["a@h"])
     assert run.code != 0
-    assert "a list of nodes alone does not say whether it is complete" in run.text
+    assert "plain list of nodes is not accepted" in run.text
     assert "Traceback" not in run.output

@@ -67,7 +67,7 @@ def test_two_that_were_never_clustered_are_not_connected(strangers: list[Rabbit]
     result = heal(strangers)
     assert stays_as_it_is(result)
     assert refused(result) == {("connect", other.name, "other_membership")}
-    assert "RabbitMQ keeps a member table of its own" in result["reasons"][0]
+    assert "RabbitMQ keeps its own member table" in result["reasons"][0]
     assert len(result["islands"]) == 2
     assert not one.peers()
 
@@ -227,7 +227,7 @@ def test_nodes_with_a_mnesia_table_in_common_are_not_parted(tmp_path: Path) -> N
             result = heal(wanted)
             assert stays_as_it_is(result)
             assert refused(result) == {("prune", stray.name, "other_membership")}
-            assert "Mnesia keeps a member table of its own" in result["reasons"][0]
+            assert "Mnesia keeps its own member table" in result["reasons"][0]
         # Stopped on one, it is still in the schema of the other.
         other.eval("mnesia:stop()")
         assert refused(heal([one, third])) == {("prune", other.name, "other_membership")}

@@ -60,12 +60,12 @@ def test_a_verdict_of_fail_on_fails_the_task_and_leaves_the_result(ansible: Ansi
 
     with beams(2) as nodes:
         wrong = task(MEMBERSHIP, nodes, "spilt")
-        assert "topology 'chat': fail_on: 'spilt' is none of " in wrong.text
+        assert "topology 'chat': fail_on: 'spilt' is not one of " in wrong.text
         assert "did you mean split?" in wrong.text
         assert not nodes[0].peers(), "nothing is changed"
 
         look = task(INFO, nodes, "not_whole").of("localhost", INFO)
-        assert look["msg"] == "topology 'chat': fail_on: the verdict is split, and not_whole holds too"
+        assert look["msg"] == "topology 'chat': fail_on: the verdict is split, and not_whole also applies"
         assert (look["failed_on"], len(look["islands"])) == (["not_whole"], 2)
 
         done = task(MEMBERSHIP, nodes, "split").ok().of("localhost", MEMBERSHIP)

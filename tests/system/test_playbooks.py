@@ -79,7 +79,7 @@ def test_loops_go_on_side_by_side_or_not_at_all(ansible: Ansible, tmp_path: Path
         run = ansible.playbook(CONVERGE, *loop, "2").ok()
         assert run.of("chat", MEMBERSHIP)["converged"]
         assert 1 < run.of("web", MEMBERSHIP)["rounds"] <= 6
-        assert f"joined {one[1].name}: it is in the largest island now" in run.output
+        assert f"joined {one[1].name}: the node is now in the largest island" in run.output
         assert f"  chat: connected {one[1].name}" in run.stdout.splitlines()
         assert is_whole(one)
 
@@ -135,15 +135,15 @@ def test_an_empty_list_is_said_and_is_no_whole_cluster(ansible: Ansible, tmp_pat
     may_be = {**empty, "policy": {"allow_empty": True}}
     file = _inventory(tmp_path, {"chat": empty, "web": may_be})
     shown = ansible.playbook(STATUS, "-v", "-i", str(file)).ok()
-    assert "\nthe discovery is complete and empty" in shown.stdout
+    assert "\nthe discovery is empty" in shown.stdout
     assert shown.stdout.splitlines().count("Nothing to do.") == 1
     run = ansible.playbook(CONVERGE, "-i", str(file)).ok()
     result = run.of("chat", MEMBERSHIP)
     assert (result["changed"], result["converged"], result["status"]) == (False, False, "complete")
-    assert "the discovery is complete and empty" in result["reasons"][0]
+    assert "the discovery is empty" in result["reasons"][0]
     assert run.of("web", MEMBERSHIP)["converged"]
-    assert run.text.count("the discovery is complete and empty") == 1
-    assert "  chat: the discovery is complete and empty" in run.stdout
+    assert run.text.count("the discovery is empty") == 1
+    assert "  chat: the discovery is empty" in run.stdout
 
 
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS, "selfheal.cluster.check"])

@@ -116,7 +116,7 @@ def test_what_nobody_else_has_is_lost_only_on_an_operators_word(rabbits: Rabbits
         dead.kill()
         result = heal(staying, tmp_path)
         assert refusals(result) == {dead.name: "last_copy"}, result["warnings"]
-        assert "nobody else has queue://eu/notes" in " ".join(result["warnings"])
+        assert "too few, of queue://eu/notes" in " ".join(result["warnings"])
         result = heal(staying, tmp_path, policy={**AT_ONCE, "accept_loss": ["queue://eu/notes"]})
         assert [link["node"] for link in result["pruned"]] == [dead.name], result["warnings"]
         with client(staying[0].address) as shop:

@@ -152,4 +152,4 @@ def test_the_webhook_of_the_guide_is_told_when_the_verdict_changes(ansible: Ansi
         join(nodes[:2])
         recipe.run().ok()
         recipe.run().ok()
-        assert webhook.told == [{"text": "chat: whole, it was split", "unreachable": []}]
+        assert webhook.told == [{"text": "chat: whole (was split)", "unreachable": []}]

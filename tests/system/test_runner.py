@@ -127,7 +127,7 @@ def test_each_is_read_as_a_task_of_its_own_reads_it(ansible: Ansible, tmp_path: 
     lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", run.stdout, re.MULTILINE))
     untold = dict.fromkeys(("dated", "grouped", "omitted", "undefined"), "no node answers")
     assert lines == {**untold, "elsewhere": "run failed", "without": "run failed"}, run.output
-    assert "paused: nothing is changed before 2099-12-24 18:00 UTC" in run.stdout
+    assert "paused: no changes are made until 2099-12-24 18:00 UTC" in run.stdout
     assert "no answer from app@127.0.0.9" in run.stdout
     assert COOKIE not in run.output
 
@@ -320,7 +320,7 @@ def test_all_loops_end_with_their_results(ansible: Ansible, tmp_path: Path, numb
         assert is_whole(nodes)
         assert not list((ansible.home / "local").glob("*"))
         for name in ("chat", "pay"):
-            assert f"  {name}: interrupted; what was done until then is in the result" in output
+            assert f"  {name}: the run was interrupted" in output
 
 
 def recap(output: str) -> dict[str, tuple[int, int]]:

@@ -145,6 +145,7 @@ def test_who_was_connected_and_pruned_is_named_and_a_failure_is_told_once(ansibl
     assert f"  chat: pruned {pruned}" in shown
     assert any(line.startswith("  chat: no answer from app@127.0.0.99: ") for line in shown)
     assert run.output.count("no answer") == 1, run.output
+    assert "topology 'chat': app@127.0.0.99" not in run.text
     assert run.output.count("pay: discovery failed, so nothing was changed") == 1
     assert COOKIE not in run.output
 
@@ -175,7 +176,7 @@ def test_module_in_a_hook_keeps_its_warnings(ansible: Ansible, tmp_path: Path) -
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes, "app@127.0.0.99"), "on_verdict": "hook.yml"}})
         run = ansible.playbook(CONVERGE, "-i", file).ok()
-    assert "[WARNING]: topology 'chat': app@127.0.0.99 gave no answer" in run.text
+    assert "[WARNING]: topology 'chat': app@127.0.0.99 did not respond" in run.text
 
 
 def test_check_names_the_nodes_and_loses_no_refusal_when_ok_hosts_are_hidden(ansible: Ansible, tmp_path: Path) -> None:
@@ -187,6 +188,7 @@ def test_check_names_the_nodes_and_loses_no_refusal_when_ok_hosts_are_hidden(ans
     (line,) = (line for line in run.stdout.splitlines() if line.startswith("chat: "))
     assert f"Not desired: {nodes[1].name}. Unreachable: app@127.0.0.99 (" in line
     assert "no answer" not in run.output
+    assert "topology 'chat': app@127.0.0.99" not in run.text
     assert run.stderr.count(f"[WARNING]: topology 'chat': refused to prune {nodes[1].name}: prune_off") == 1
 
 

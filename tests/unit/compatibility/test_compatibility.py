@@ -25,7 +25,7 @@ CHAT = {
     "topology": "chat",
     "strategy": "dns",
     "config": {"query": "chat.example.net", "node_basename": "app"},
-    # As Ansible splits the text "web@*, app@*". The scope is part of the folder's name.
+    # This is how Ansible splits the string "web@*, app@*". The scope is part of the directory's name.
     "policy": {"scope": ["web@*", " app@*"]},
 }
 KV = {"topology": "kv", "strategy": "static", "config": {"nodes": ["10.0.0.1", "10.0.0.2"]}, "driver": "etcd"}

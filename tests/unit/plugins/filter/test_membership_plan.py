@@ -108,12 +108,12 @@ def test_members_that_the_cluster_reports_down_are_pruned_by_one_of_it_and_blank
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
-        pytest.param({"desired": ["a@1"]}, "does not say whether it is complete", id="bare list"),
+        pytest.param({"desired": ["a@1"]}, "it may be incomplete", id="bare list"),
         pytest.param({"desired": listing("a@1"), "down": {"a@1": ["a@2"]}}, "'a@1', which is not in views", id="down"),
         pytest.param({"desired": listing("a@1"), "views": {"a@1": []}, "holds": {"a@1": 3}}, "not a list", id="holds"),
-        pytest.param({"desired": "a@1"}, "does not say whether it is complete", id="text"),
-        pytest.param({"desired": {"nodes": []}}, "does not say whether it is complete", id="no status"),
-        pytest.param({"desired": {"nodes": [], "status": "fine"}}, "'fine' is none of", id="unknown status"),
+        pytest.param({"desired": "a@1"}, "it may be incomplete", id="text"),
+        pytest.param({"desired": {"nodes": []}}, "it may be incomplete", id="no status"),
+        pytest.param({"desired": {"nodes": [], "status": "fine"}}, "'fine' is not one of", id="unknown status"),
         pytest.param({"desired": listing(status="failed")}, "half of it could not be read", id="failed"),
         pytest.param({"desired": {"nodes": "a@1", "status": "complete"}}, "not a list", id="nodes no list"),
         pytest.param({"desired": {"nodes": ["a@1"], "status": "complete"}}, "'a@1' is not a node", id="bare name"),

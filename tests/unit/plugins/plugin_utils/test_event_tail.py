@@ -19,7 +19,7 @@ EVENT = {
     "time": "2026-11-22T14:03:07Z",
     "event": "joined",
     "node": "app@10.0.0.3",
-    "reason": "it is in the largest island now",
+    "reason": "the node is now in the largest island",
     "observer": "app@10.0.0.1",
 }
 
@@ -29,8 +29,8 @@ def line(**changes):
 
 
 def test_an_event_is_a_line() -> None:
-    assert shown(line()) == "chat 14:03:07 joined app@10.0.0.3: it is in the largest island now"
-    assert shown(line(event="recovered", node=None)) == "chat 14:03:07 recovered: it is in the largest island now"
+    assert shown(line()) == "chat 14:03:07 joined app@10.0.0.3: the node is now in the largest island"
+    assert shown(line(event="recovered", node=None)) == "chat 14:03:07 recovered: the node is now in the largest island"
 
 
 def test_nothing_in_it_is_a_command_for_a_terminal() -> None:

@@ -170,7 +170,7 @@ def test_a_verdict_of_fail_on_fails_with_the_whole_result() -> None:
     assert (end["step"], end["msg"]) == ("fail", "topology 'web': fail_on: the verdict is split")
     assert (end["result"]["failed"], end["result"]["failed_on"], len(end["result"]["plan"])) == (True, ["split"], 1)
     assert Cluster("ab", "c", fail_on=["split"]).run()["step"] == "end"
-    with pytest.raises(AnsibleActionFail, match="fail_on: 'spilt' is none of .*; did you mean split"):
+    with pytest.raises(AnsibleActionFail, match="fail_on: 'spilt' is not one of .*; did you mean split"):
         Cluster("abc", fail_on=["spilt"]).run()
 
 
@@ -269,7 +269,7 @@ def test_views_that_are_none_change_nothing(listed: dict[str, Any], expected: st
         ({"strategy": "nowhere"}, "'nowhere' is unknown"),
         ({"policy": {"max_prune": "few"}}, "policy.max_prune: 'few'"),
         ({"policy": {"prun": True}}, "prun"),
-        ({"policy": {"fence": True}}, "policy.fence: is not for tasks in the place of a driver"),
+        ({"policy": {"fence": True}}, "policy.fence: is not supported by tasks in the place of a driver"),
         ({"facts": {"exclusive": True}}, "exclusive"),
         ({"max_rounds": 0}, "max_rounds: 0 is less than 1"),
         ({"max_rounds": "many"}, "many"),

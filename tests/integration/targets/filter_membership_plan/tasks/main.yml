@@ -26,7 +26,7 @@
       queue@h2: [queue@h1, queue@h3]
       queue@h3: [queue@h1, queue@h2]
 
-- name: Plan from a list that does not say whether it is complete
+- name: Plan from a plain list, which may be incomplete
   ansible.builtin.debug:
     msg: "{{ filter_membership_plan_two.nodes | selfheal.cluster.membership_plan({}) }}"
   register: filter_membership_plan_list

@@ -42,13 +42,13 @@ def test_node_without_basename_is_named_by_its_address() -> None:
 def test_unspecified_multicast_or_broadcast_address_is_skipped_with_a_reason(address: str) -> None:
     nodes, left_out = dns.nodes_of("app", [address, "10.0.0.1"])
     assert [node.name for node in nodes] == ["app@10.0.0.1"]
-    assert left_out == [f"DNS record {address}: no host has this address"]
+    assert left_out == [f"DNS record {address}: it is not a unicast address"]
 
 
 def test_link_local_address_without_zone_is_skipped() -> None:
     assert dns.nodes_of("app", ["fe80::1"]) == (
         [],
-        ["DNS record fe80::1: a link-local address leads nowhere without its zone"],
+        ["DNS record fe80::1: a link-local address is unusable without a zone ID"],
     )
 
 

@@ -57,7 +57,7 @@ def test_an_empty_list_is_complete() -> None:
         ("app@a", "config.nodes", "'app@a' is not a list"),
         ({"name": "app@a"}, "config.nodes", "is not a list"),
         (["app@a", "app@"], "config.nodes[1]", "'app@' is not a node name"),
-        (["-rf"], "config.nodes[0]", "'-rf' is not a name: up to 255 letters, digits and characters of _.:%-"),
+        (["-rf"], "config.nodes[0]", "'-rf' is not a valid name"),
         (["app@a", 7], "config.nodes[1]", "7 is not a node name"),
         ([["app@a"]], "config.nodes[0]", "['app@a'] is not a node name"),
         (["app@a b"], "config.nodes[0]", "'app@a b' is not a node name"),

@@ -224,7 +224,7 @@ def test_it_is_loaded_again_only_if_that_was_asked_for() -> None:
 
 def test_a_whole_mesh_is_not_called_whole_where_links_are_no_membership() -> None:
     """H2"""
-    reason = "links alone make no whole cluster: RabbitMQ keeps a member table of its own"
+    reason = "links do not show whether this cluster is whole: RabbitMQ keeps its own member table"
     text = text_of(reading("queue", result([names(2)], converged=False, reasons=[reason])))
     for words in ("not whole", "2 members in one island.", "Why it is not whole", reason):
         assert words in text

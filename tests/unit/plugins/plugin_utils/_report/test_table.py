@@ -75,7 +75,7 @@ def test_one_cause_is_told_once_with_its_nodes() -> None:
 def test_it_says_since_when_a_member_is_missing_and_who_changes_the_cluster() -> None:
     refused = [{"node": NAMES[2], "action": "prune", "reason": "not_yet"}]
     memory = {"missing": {NAMES[2]: "2026-11-22T14:02:00Z"}}
-    changing = "process 4711 on control, which began at 2026-11-22 14:03 UTC"
+    changing = "process 4711 on control (started at 2026-11-22 14:03 UTC)"
     shown = lines(reading("chat", result([NAMES], refused=refused, memory=memory, changing=changing)))
     assert f"  chat: changed right now by {changing}" in shown
     assert shown[-1].endswith("(policy.absent_for) (missing since 2026-11-22 14:02:00 UTC)")
