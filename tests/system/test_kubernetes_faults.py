@@ -93,7 +93,7 @@ def test_request_is_repeated_after_retry_after(api: KubeDouble, code: int) -> No
 def test_retries_are_limited(api: KubeDouble) -> None:
     api.fail(429, headers={"Retry-After": "0"})
     assert " answered 429: " in failure(api)
-    assert len(api.requests) == 1 + listing.MAX_RETRIES + 1  # and that of the healed discovery
+    assert len(api.requests) == 1 + listing.MAX_RETRIES + 1  # plus the request after healing
 
 
 def test_a_redirect_is_not_followed(api: KubeDouble) -> None:

@@ -96,7 +96,7 @@ class TestChanges:
         with opened(api) as record:
             for number in range(2000, 2100):
                 before = time.monotonic()
-                api.tell_watches(modified(number))
+                api.send_to_watches(modified(number))
                 record.await_change_at_once()
                 seconds.append(time.monotonic() - before)
         median = statistics.median(seconds)
@@ -107,7 +107,7 @@ class TestChanges:
 
     def test_burst_of_events_is_coalesced(self, api: KubeDouble) -> None:
         with opened(api) as record:
-            api.tell_watches(modified(123456) * 20_000)
+            api.send_to_watches(modified(123456) * 20_000)
             record.await_change()
             api.end_watches()
             await_reconnect(api, 2)

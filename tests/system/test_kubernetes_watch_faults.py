@@ -96,7 +96,7 @@ class TestWatchErrors:
         self, api: KubeDouble, data: bytes, text: str
     ) -> None:
         with opened(api) as record:
-            api.tell_watches(data)
+            api.send_to_watches(data)
             assert text in record.await_line("trying again")
             record.await_change()
             record.await_line("works again")
@@ -178,9 +178,9 @@ class TestWatchErrors:
     def test_endless_line_is_rejected_at_the_size_limit(self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(watch_attempt, "WatchDecoder", partial(WatchDecoder, limit=1 << 20))
         with opened(api) as record:
-            api.tell_watches(b" " * (1 << 19))
-            api.tell_watches(b" " * (1 << 19))
-            api.tell_watches(b" ")
+            api.send_to_watches(b" " * (1 << 19))
+            api.send_to_watches(b" " * (1 << 19))
+            api.send_to_watches(b" ")
             record.await_line("longer than 1 MiB")
 
 
@@ -193,7 +193,7 @@ class TestCredentials:
         with watching({"strategy": "kubernetes", "config": {"lookup": "pods", "kubeconfig": kubeconfig}}) as record:
             record.await_change()
             time.sleep(2 * watch.MIN_HEALTHY_SECONDS)
-            api.take_only("another-token")
+            api.accept_only_token("another-token")
             api.end_watches()
             record.await_line("answered 401")
             token.write_text("another-token")

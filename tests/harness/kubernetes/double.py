@@ -13,7 +13,7 @@
         api.fail(500, page=2, times=1)                        # the second page, once
         assert len(api.requests) == 2                         # requests of the client under test, in order
         assert api.watches == 1                               # how many watches are open now
-        api.end_watches()                                     # and break_off_watches, freeze_watches, tell_watches
+        api.end_watches()                                     # and break_off_watches, freeze_watches, send_to_watches
 
     with any_kube_api() as api:                               # the real cluster if there is one, else the double
 
@@ -73,7 +73,7 @@ class KubeDouble(KubeApi):
         """The requests that were answered with a fault."""
         return self._server.faulted
 
-    def take_only(self, token: str) -> None:
+    def accept_only_token(self, token: str) -> None:
         """Accept only this token from now on."""
         self._server.token = token
 
@@ -124,7 +124,7 @@ class KubeDouble(KubeApi):
         """Stop all watches from sending anything, even their end, until :meth:`heal` is called."""
         self._server.with_watches(lambda watches: setattr(watches, "frozen", True))
 
-    def tell_watches(self, data: bytes) -> None:
+    def send_to_watches(self, data: bytes) -> None:
         """Send raw bytes on all open watches."""
 
         def send(watches: Watches) -> None:

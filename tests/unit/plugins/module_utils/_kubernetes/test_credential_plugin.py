@@ -73,12 +73,13 @@ def test_plugin_receives_arguments_environment_and_cluster_info(directory: Path)
     ca.write_text("authority")
     extensions = [{"name": "client.authentication.k8s.io/exec", "extension": {"audience": "x"}}]
     cluster = {**CLUSTER, "certificate-authority": str(ca), "tls-server-name": "api", "extensions": extensions}
-    script = 'printf "%s\\n" "$KUBERNETES_EXEC_INFO" "$PWD" "$OWN" "$@" > told; cat >> told; ' + print_credential(
-        token="abc"
+    script = (
+        'printf "%s\\n" "$KUBERNETES_EXEC_INFO" "$PWD" "$OWN" "$@" > received; cat >> received; '
+        + print_credential(token="abc")
     )
     own = {"args": ["one two"], "env": [{"name": "OWN", "value": "own"}]}
     run_plugin(directory, script, cluster, **own, provideClusterInfo=True)
-    info, *others = (directory / "told").read_text().splitlines()
+    info, *others = (directory / "received").read_text().splitlines()
     assert others == [str(directory), "own", "one two"]
     assert json.loads(info) == {
         "kind": "ExecCredential",
@@ -94,7 +95,7 @@ def test_plugin_receives_arguments_environment_and_cluster_info(directory: Path)
         },
     }
     run_plugin(directory, script, cluster, **own)
-    assert "cluster" not in json.loads((directory / "told").read_text().splitlines()[0])["spec"]
+    assert "cluster" not in json.loads((directory / "received").read_text().splitlines()[0])["spec"]
 
 
 def test_missing_or_unexecutable_plugin_is_reported(directory: Path) -> None:
