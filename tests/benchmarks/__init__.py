@@ -1,24 +1,24 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the collection costs and how fast it is, on real nodes. Each is a program: see ``make bench``."""
+"""Benchmarks of the collection on real nodes. Run them with ``make bench``."""
 
 from __future__ import annotations
 
 import time
 from pathlib import Path
 
-_IDLE = 0.85
-_LOOK = 0.5
+_MIN_IDLE_FRACTION = 0.85
+_SAMPLE_SECONDS = 0.5
 
 
 def memory_of(pid: int) -> int:
-    """Its resident set, in kB (proc_pid_status(5))."""
+    """Return the resident memory of a process in kB (proc_pid_status(5))."""
     return _status(pid, "VmRSS")
 
 
 def peak_memory() -> int:
-    """The most that this process ever had resident, in kB; getrusage(2) would count its parent's."""
+    """Return this process's peak resident memory in kB. getrusage(2) would include the parent's peak."""
     return _status("self", "VmHWM")
 
 
@@ -28,22 +28,22 @@ def _status(process: int | str, field: str) -> int:
 
 
 def wait_calm(timeout: float = 300) -> None:
-    """Until the machine is idle: a mesh goes on synchronising after its last link is there.
+    """Wait until the machine is idle. A mesh keeps synchronising after its last link is up.
 
-    :raises AssertionError: it is busy all the time, so that nothing can be measured.
+    :raises AssertionError: the machine stayed busy, so nothing can be measured.
     """
     deadline = time.monotonic() + timeout
-    while _idle() < _IDLE:
+    while _idle_fraction() < _MIN_IDLE_FRACTION:
         assert time.monotonic() < deadline, f"the machine was busy for {timeout} s"
 
 
-def _idle() -> float:
-    """Which share of all processors was idle in a moment (proc_stat(5))."""
-    before = _ticks()
-    time.sleep(_LOOK)
-    spent = [after - ticks for ticks, after in zip(before, _ticks())]
+def _idle_fraction() -> float:
+    """Sample the CPUs briefly, and return the fraction of time that they were idle (proc_stat(5))."""
+    before = _cpu_ticks()
+    time.sleep(_SAMPLE_SECONDS)
+    spent = [after - ticks for ticks, after in zip(before, _cpu_ticks())]
     return sum(spent[3:5]) / max(1, sum(spent))
 
 
-def _ticks() -> list[int]:
+def _cpu_ticks() -> list[int]:
     return [int(text) for text in Path("/proc/stat").read_text().split("\n", 1)[0].split()[1:9]]

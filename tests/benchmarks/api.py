@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An API server that costs next to nothing: answers made beforehand, over HTTPS, from a process of its own.
+"""A fast stub of the Kubernetes API, which serves precomputed responses over HTTPS from its own process.
 
-Pods are as large as they are on real clusters: what their managers and the kubelet write is most of them.
+Its pods are as large as real ones, including the fields that controllers and the kubelet write.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ from tests.harness.kubernetes.objects import RESOURCES
 
 HOST = "127.0.0.1"
 NAMESPACE = "bench"
-_IN_A_SLICE = 100
-_COUNT = "/requests"
+_ENDPOINTS_PER_SLICE = 100
+_REQUEST_COUNT_PATH = "/requests"
 _GROUP_VERSION = {"groupVersion": "discovery.k8s.io/v1", "version": "v1"}
-_FOR_CLIENTS = {
+_DISCOVERY_DOCUMENTS = {
     "/version": {"major": "1", "minor": "33", "gitVersion": "v1.33.0"},
     "/api": {"kind": "APIVersions", "versions": ["v1"]},
     "/apis": {
@@ -62,35 +62,39 @@ _FOR_CLIENTS = {
 
 @dataclass(frozen=True)
 class Api:
-    """A running one. ``auth``: the options of ``config``, and of the modules of kubernetes.core, that lead there."""
+    """A running stub API server. ``auth`` holds the connection options, for ``config`` and for kubernetes.core."""
 
     auth: Mapping[str, Any]
 
     def requests(self) -> int:
-        """How many it has answered, this one not counted."""
+        """Return how many API requests the server has handled, not counting this query."""
         context = ssl.create_default_context(cafile=self.auth["ca_cert"])
-        with urllib.request.urlopen(self.auth["host"] + _COUNT, context=context) as answer:
+        with urllib.request.urlopen(self.auth["host"] + _REQUEST_COUNT_PATH, context=context) as answer:
             return int(json.load(answer))
 
 
 def path_of(plural: str) -> str:
-    """Where the list is."""
+    """Return the URL path that lists a resource."""
     return f"{RESOURCES[plural][0]}/namespaces/{NAMESPACE}/{plural}"
 
 
 @contextmanager
 def api(count: int) -> Iterator[Api]:
-    """With so many pods, which are also the endpoints of slices."""
+    """Start a stub API server with ``count`` pods, which also appear as endpoints in EndpointSlices."""
     with tempfile.TemporaryDirectory(prefix="bench-api-") as directory:
         authority = CertificateAuthority(Path(directory))
-        ours, its = multiprocessing.Pipe()
-        # A fork would keep what this process has open, and share its memory's fate.
+        parent_end, child_end = multiprocessing.Pipe()
+        # A forked process would inherit this process's open files and share its memory pages.
         context = multiprocessing.get_context("spawn")
-        process = context.Process(target=_serve, args=(its, authority.issue(HOST), count), daemon=True)
+        process = context.Process(target=_serve, args=(child_end, authority.issue(HOST), count), daemon=True)
         process.start()
-        its.close()
+        child_end.close()
         try:
-            auth = {"host": f"https://{HOST}:{ours.recv()}", "api_key": "token", "ca_cert": str(authority.certificate)}
+            auth = {
+                "host": f"https://{HOST}:{parent_end.recv()}",
+                "api_key": "token",
+                "ca_cert": str(authority.certificate),
+            }
             yield Api(auth)
         finally:
             process.terminate()
@@ -98,7 +102,7 @@ def api(count: int) -> Iterator[Api]:
 
 
 def _serve(ready: Connection, certificate: Path, count: int) -> None:
-    answers = {path: json.dumps(answer).encode() for path, answer in _FOR_CLIENTS.items()}
+    answers = {path: json.dumps(answer).encode() for path, answer in _DISCOVERY_DOCUMENTS.items()}
     for plural, items in (("pods", pods(count)), ("endpointslices", _slices(count))):
         answers.update(_pages(plural, items))
     answered = 0
@@ -111,7 +115,7 @@ def _serve(ready: Connection, certificate: Path, count: int) -> None:
             path, _mark, query = self.path.partition("?")
             options = dict(urllib.parse.parse_qsl(query))
             body = answers.get(f"{path}?{options.get('continue', 0)}" if "limit" in options else path)
-            if path == _COUNT:
+            if path == _REQUEST_COUNT_PATH:
                 body = json.dumps(answered).encode()
             else:
                 answered += 1
@@ -122,7 +126,7 @@ def _serve(ready: Connection, certificate: Path, count: int) -> None:
             self.wfile.write(body or b"")
 
         def log_message(self, *_arguments: object) -> None:
-            """Nothing: it would cost time."""
+            """Log nothing, since logging would slow the server."""
 
     with http.server.ThreadingHTTPServer((HOST, 0), Handler) as server:
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
@@ -133,7 +137,7 @@ def _serve(ready: Connection, certificate: Path, count: int) -> None:
 
 
 def _pages(plural: str, items: Sequence[Mapping[str, Any]]) -> Iterator[tuple[str, bytes]]:
-    """Of a list in one answer, and of the same in pages whose continue tokens are their numbers."""
+    """Yield ``(path, body)`` for the whole list and for each page. A page's continue token is its number."""
     prefix, kind = RESOURCES[plural]
     path = path_of(plural)
     head = {"kind": kind, "apiVersion": prefix.removeprefix("/apis/").removeprefix("/api/")}
@@ -151,7 +155,10 @@ def _ip(number: int) -> str:
 
 
 def pods(count: int) -> list[dict[str, Any]]:
-    return [_whole(objects.pod(f"chat-{n}", _ip(n), namespace=NAMESPACE, node=f"node-{n % 90}")) for n in range(count)]
+    return [
+        _with_runtime_fields(objects.pod(f"chat-{n}", _ip(n), namespace=NAMESPACE, node=f"node-{n % 90}"))
+        for n in range(count)
+    ]
 
 
 def _slices(count: int) -> list[dict[str, Any]]:
@@ -160,14 +167,14 @@ def _slices(count: int) -> list[dict[str, Any]]:
     ]
     return [
         objects.endpoint_slice(
-            f"chat-{start}", endpoints[start : start + _IN_A_SLICE], namespace=NAMESPACE, service="chat"
+            f"chat-{start}", endpoints[start : start + _ENDPOINTS_PER_SLICE], namespace=NAMESPACE, service="chat"
         )
-        for start in range(0, count, _IN_A_SLICE)
+        for start in range(0, count, _ENDPOINTS_PER_SLICE)
     ]
 
 
-def _whole(pod: dict[str, Any]) -> dict[str, Any]:
-    """With what a Deployment, the scheduler and the kubelet add: some 5 kB."""
+def _with_runtime_fields(pod: dict[str, Any]) -> dict[str, Any]:
+    """Add the fields that a Deployment, the scheduler and the kubelet write, which makes a pod about 5 kB."""
     time = "2026-11-01T08:00:00Z"
     pod["metadata"] |= {
         "labels": {"app": "chat", "pod-template-hash": "7d9f8b6c5d", "topology.kubernetes.io/zone": "zone-a"},

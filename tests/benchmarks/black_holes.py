@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ten members that accept and never answer cost among fifty, of which the others are yet to be connected.
+"""Measures how much ten unresponsive nodes (black holes) delay connecting 40 healthy nodes.
 
 PYTHONPATH=.:.build/collections python -m tests.benchmarks.black_holes
 """
@@ -19,7 +19,7 @@ TIMEOUT = 5.0
 
 
 def run(holes: int) -> float:
-    """Seconds of one run that makes a mesh of 40 isolated nodes."""
+    """Return the seconds that one run takes to connect 40 isolated nodes, with ``holes`` unresponsive nodes added."""
     with beams(40) as nodes:
         listening = [socket.create_server((address, nodes[0].port)) for address in loopback_addresses(holes)]
         names = [f"app@{hole.getsockname()[0]}" for hole in listening]

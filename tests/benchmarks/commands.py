@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whole runs of Ansible's commands, as their user waits for them."""
+"""Runs Ansible commands as subprocesses, for benchmarks of the time that a user waits."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ OWN_PYTHON = {"ansible_connection": "local", "ansible_python_interpreter": sys.e
 
 
 class Commands:
-    """With a home of their own, and nothing enabled that costs time."""
+    """Runs Ansible commands with a private home directory and the default configuration."""
 
     def __init__(self, home: Path) -> None:
         self.home = home
 
     def run(self, command: str, *arguments: str | Path, **environment: str) -> str:
-        """:returns: what it printed; :raises AssertionError: it failed."""
+        """Run a command, assert that it succeeds, and return its stdout."""
         own = {
             **os.environ,
             "HOME": str(self.home),
@@ -48,7 +48,7 @@ class Commands:
         return done.stdout
 
     def peak(self, command: str, *arguments: str | Path) -> float:
-        """MB of the largest process of such a run, started by a small one: getrusage(2) would count this one's."""
+        """Return a command's peak memory in MB. A small wrapper starts it, or getrusage(2) would count this process."""
         return int(self.run("python", "-c", _PEAK, _BIN / command, *arguments)) / 1024
 
     def write(self, name: str, content: Any) -> Path:
@@ -57,17 +57,17 @@ class Commands:
         return path
 
     def playbook(self, name: str, task: Mapping[str, Any]) -> Path:
-        """Of one play with one task."""
+        """Write a playbook with one task, and return its path."""
         return self.write(f"{name}.yml", [{"hosts": "all", "gather_facts": False, "tasks": [dict(task)]}])
 
     def inventory(self, name: str, hosts: Mapping[str, Mapping[str, Any]] | None = None) -> Path:
-        """Hosts that are all this one; localhost alone unless told."""
+        """Write an inventory whose hosts all run locally (by default only localhost), and return its path."""
         data = {"all": {"hosts": dict(hosts or {"localhost": {}}), "vars": OWN_PYTHON}}
         return self.write(f"{name}.yml", data)
 
 
 def static(nodes: Sequence[Beam], **driver_config: Any) -> dict[str, Any]:
-    """The options of a topology of these nodes."""
+    """Return the options of a static topology with these nodes."""
     return {
         "strategy": "static",
         "config": {"nodes": [node.name for node in nodes]},

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The strategy ``kubernetes`` alone, in a process that has imported nothing else."""
+"""Runs the ``kubernetes`` strategy with minimal imports, to measure its peak memory."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.benchmarks import peak_memory
 
 
 def discovered(auth: Mapping[str, Any], namespace: str, lookup: str) -> int:
-    """:returns: how many nodes."""
+    """Run one discovery, and return the number of nodes."""
     config = {"namespace": namespace, "lookup": lookup, "node_basename": "chat", **auth}
     discovery = discover(source_of({"topology": "chat", "strategy": "kubernetes", "config": config}))
     assert discovery.status == "complete", discovery

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What was measured: ours beside what a user would pick instead, and what is to be reached."""
+"""Benchmark results: the collection's measurements, the baselines, and the goals."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from pathlib import Path
 
 from tests.harness.paths import ROOT
 
-FOUND = ROOT / ".build" / "benchmarks"
+RESULTS_DIRECTORY = ROOT / ".build" / "benchmarks"
 ROWS = (
     "views",
     "views_play",
@@ -38,13 +38,13 @@ ROWS = (
 
 @dataclass(frozen=True)
 class Finding:
-    """One comparison.
+    """The result of one benchmark at one size.
 
-    :param values: of each contestant one value a run, in the unit; the first contestant is ours. Runs with the same
-        index were made next to each other.
-    :param goals: a contestant -> at most so many times its value; below 1 this says how much faster ours has to be. It
-        may be one that could not be measured.
-    :param at_most: what the median of ours may be.
+    :param values: one value per run for each contestant. The first contestant is the collection, and the others are
+        baselines (rivals). Values with the same index come from consecutive runs.
+    :param goals: for a baseline, the highest acceptable ratio of our value to its value. The baseline may be
+        unmeasured.
+    :param at_most: the highest acceptable median of our own values.
     """
 
     work: str
@@ -69,12 +69,12 @@ class Finding:
         return min(self.values[contestant]), max(self.values[contestant])
 
     def ratio(self, rival: str) -> float:
-        """How many times the rival's value ours is: the median over the runs next to each other."""
+        """Return the median ratio of our value to a baseline's, over pairs of consecutive runs."""
         pairs = zip(self.values[self.ours], self.values[rival], strict=True)
         return statistics.median(one / other for one, other in pairs)
 
     def reached(self, rival: str | None = None) -> bool | None:
-        """Whether the goal beside a rival, or the one for ours alone, is reached; None: there is none."""
+        """Return whether the goal against a baseline (or the absolute goal) is reached, or None if there is no goal."""
         goal = self.at_most if rival is None else self.goals.get(rival)
         if goal is None:
             return None
@@ -82,7 +82,7 @@ class Finding:
 
 
 def by_work(findings: Iterable[Finding]) -> dict[str, list[Finding]]:
-    """In the order in which they were measured; each by size."""
+    """Group findings by operation, keeping the order in which they were measured."""
     found: dict[str, list[Finding]] = {}
     for finding in findings:
         found.setdefault(finding.work, []).append(finding)
@@ -90,13 +90,13 @@ def by_work(findings: Iterable[Finding]) -> dict[str, list[Finding]]:
 
 
 def powers(findings: Sequence[Finding]) -> list[float]:
-    """Of the size, with which ours grows from each size to the next: with 1 twice the size takes twice as much."""
+    """Return the growth exponent of our value from each size to the next. An exponent of 1 means linear growth."""
     points = [(math.log(found.size), math.log(found.median(found.ours))) for found in findings]
     return [(y - before) / (x - smaller) for (smaller, before), (x, y) in zip(points, points[1:])]
 
 
 def in_turn(rivals: Mapping[str, Callable[[], object]], runs: int) -> dict[str, list[float]]:
-    """Seconds of each run of each rival, done in turn, so that a machine whose speed drifts treats them alike.
+    """Time each contestant ``runs`` times. They alternate, so that drift in the machine's speed affects all alike.
 
     The first round warms up and does not count.
     """
@@ -120,24 +120,25 @@ def read(path: Path) -> list[Finding]:
 
 
 def text(found: Finding) -> str:
-    """For the terminal: a line a contestant."""
+    """Format a finding for the terminal, with one line per contestant."""
     lines = [f"{found.work}, {found.size:,}"]
     for contestant in found.values:
         least, most = found.spread(contestant)
-        line = f"  {contestant:<44} {shown(found.median(contestant), found.unit):>10}"
-        line += f"   {shown(least, found.unit)} to {shown(most, found.unit)}"
+        line = f"  {contestant:<44} {format_value(found.median(contestant), found.unit):>10}"
+        line += f"   {format_value(least, found.unit)} to {format_value(most, found.unit)}"
         if contestant != found.ours:
-            line += f"   ours is {times(found.ratio(contestant), found.unit)}"
+            line += f"   ours is {format_ratio(found.ratio(contestant), found.unit)}"
             line += verdict(found.reached(contestant), found.goals.get(contestant), found.unit)
         elif found.at_most is not None:
-            line += f"   {'reached' if found.reached() else 'NOT REACHED'}: at most {shown(found.at_most, found.unit)}"
+            limit = format_value(found.at_most, found.unit)
+            line += f"   {'reached' if found.reached() else 'NOT REACHED'}: at most {limit}"
         lines.append(line)
     lines += [f"  {contestant:<44} not compared" for contestant in found.goals if contestant not in found.values]
     return "\n".join(lines)
 
 
 def growth(findings: Sequence[Finding]) -> str:
-    """For the terminal: one line about all sizes of a piece of work."""
+    """Format one line that shows how an operation's result grows with its size."""
     sizes = " to ".join(f"{found.size:,}" for found in findings)
     found = ", ".join(f"{power:.2f}" for power in powers(findings))
     return f"{findings[0].work}, {sizes}: ours grows with the size to the power of {found}"
@@ -146,19 +147,19 @@ def growth(findings: Sequence[Finding]) -> str:
 def verdict(reached: bool | None, goal: float | None, unit: str) -> str:
     if goal is None:
         return ""
-    return f" ({'reached' if reached else 'NOT REACHED'}: {times(goal, unit)})"
+    return f" ({'reached' if reached else 'NOT REACHED'}: {format_ratio(goal, unit)})"
 
 
-def times(ratio: float, unit: str) -> str:
-    """A ratio the way it is said: 1.25 ×, or 12 × faster where it is much below one."""
-    return f"{ratio:.2f} ×" if ratio > 0.5 else f"{1 / ratio:.1f} × {better(unit)}"
+def format_ratio(ratio: float, unit: str) -> str:
+    """Format a ratio: "1.25 ×", or "12.0 × faster" if it is 0.5 or less."""
+    return f"{ratio:.2f} ×" if ratio > 0.5 else f"{1 / ratio:.1f} × {improvement_word(unit)}"
 
 
-def better(unit: str) -> str:
-    return "faster" if unit == "s" else "leaner"
+def improvement_word(unit: str) -> str:
+    return "faster" if unit == "s" else "smaller"
 
 
-def shown(value: float, unit: str) -> str:
+def format_value(value: float, unit: str) -> str:
     if unit != "s":
         return f"{value:,.0f} {unit}"
     return f"{value * 1000:.3g} ms" if value < 1 else f"{value:.3g} s"

@@ -1,14 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How fast a loop that watches heals, and what it costs to let it go on.
+"""Measures how fast a watching loop heals a cluster, and whether it leaks resources.
 
     python -m tests.benchmarks.loop heal [--nodes 5 50] [--tries 10]
     python -m tests.benchmarks.loop go-on [--nodes 50] [--minutes 10]
 
-``heal`` measures, on the clock of the node that joins or leaves, from the change in the source: to its first link,
-which is the collection's own part, and to all of them, of which Erlang makes the rest. Prunes are confirmed without
-the policy's pause in between. ``go-on`` fails if memory, open files or the members' atoms grow.
+``heal`` measures the time from a change in the source to the first and to the last link change, on the clock of the
+node that joins or leaves. The collection makes the first link and Erlang makes the rest. The confirmation interval is
+0. ``go-on`` fails if memory, open files or the members' atoms grow.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.waiting import wait_until
 
-_LONG = 86400
-_APART = 1.2
-"""Seconds between two changes, so that none falls into the pause after a run that followed another."""
-_GROWTH = 1.05
+_ONE_DAY = 86400
+_CHANGE_INTERVAL = 1.2
+"""Seconds between two changes, so that no change falls into the loop's pause after consecutive runs."""
+_MAX_GROWTH = 1.05
 _CLOCK = """register(clock, spawn(fun() -> net_kernel:monitor_nodes(true), (fun Loop(Seen) ->
     receive
         {nodeup, _} -> Loop([{up, erlang:system_time(microsecond)} | Seen]);
@@ -45,7 +45,7 @@ _TAKE = """clock ! {take, self()}, receive {clock, Seen} -> {text, lists:join(" 
 
 @contextmanager
 def looping(count: int, interval: float) -> Iterator[tuple[KubeDouble, list[Beam], Run]]:
-    """One node more than ``count``, of which the last is not in the source, under a loop that watches it."""
+    """Start ``count + 1`` nodes and a loop that watches the source. The source omits the last node."""
     with tempfile.TemporaryDirectory() as home, kube_api() as api, beams(count + 1) as nodes:
         options = {
             "topology": "chat",
@@ -53,7 +53,7 @@ def looping(count: int, interval: float) -> Iterator[tuple[KubeDouble, list[Beam
             "config": {"namespace": api.namespace, "node_basename": BASENAME, **api.auth},
             "driver_config": {"cookie": COOKIE, "port": nodes[0].port},
             "policy": {"confirmation_interval": 0},
-            "duration": _LONG,
+            "duration": _ONE_DAY,
             "interval": interval,
             "watch": True,
         }
@@ -68,7 +68,7 @@ def _endpoints(api: KubeDouble, nodes: list[Beam]) -> list[dict[str, object]]:
 
 
 def heal(count: int, tries: int) -> None:
-    with looping(count, _LONG) as (api, nodes, _running):
+    with looping(count, _ONE_DAY) as (api, nodes, _running):
         found = reactions(api, nodes, tries)
     for what, seconds in found.items():
         print(
@@ -79,7 +79,7 @@ def heal(count: int, tries: int) -> None:
 
 
 def reactions(api: KubeDouble, nodes: list[Beam], tries: int) -> dict[str, list[float]]:
-    """Seconds after the last node came to the slice ``chat-1``, or left it."""
+    """Add the last node to the slice ``chat-1`` and remove it, ``tries`` times. Return the reaction times."""
     *staying, other = nodes
     other.eval(" ".join(_CLOCK.split()))
     found: dict[str, list[float]] = {}
@@ -88,31 +88,31 @@ def reactions(api: KubeDouble, nodes: list[Beam], tries: int) -> dict[str, list[
             ("join", "up", nodes, lambda: is_whole(nodes)),
             ("prune", "down", staying, lambda: not other.peers() and is_whole(staying)),
         ):
-            time.sleep(_APART)
-            first, last = _measured(api, members, other, kind, done)
+            time.sleep(_CHANGE_INTERVAL)
+            first, last = _measure_change(api, members, other, kind, done)
             found.setdefault(f"{change}: first link", []).append(first)
             found.setdefault(f"{change}: all links", []).append(last)
     return found
 
 
-def _measured(
+def _measure_change(
     api: KubeDouble, members: list[Beam], other: Beam, kind: str, done: Callable[[], bool]
 ) -> tuple[float, float]:
-    _times(other, kind)
+    _link_event_times(other, kind)
     before = time.time()
     api.set_slice("chat-1", _endpoints(api, members))
     wait_until(done, 120, f"the {kind} of {other.name}")
-    times = _times(other, kind)
+    times = _link_event_times(other, kind)
     return times[0] - before, times[-1] - before
 
 
-def _times(node: Beam, kind: str) -> list[float]:
-    """Of its links that came up or went down since the last call."""
+def _link_event_times(node: Beam, kind: str) -> list[float]:
+    """Return the times at which the node's links went up or down since the last call."""
     return [int(text) / 1e6 for text in node.eval(" ".join((_TAKE % kind).split())).split()]
 
 
-def go_on(count: int, minutes: float) -> bool:
-    """:returns: whether nothing grew."""
+def check_for_leaks(count: int, minutes: float) -> bool:
+    """Run the loop for some minutes, and return True if memory, open files and atoms did not grow."""
     with looping(count, 1.0) as (_api, nodes, running):
         samples = []
         for minute in range(int(minutes) + 1):
@@ -121,7 +121,7 @@ def go_on(count: int, minutes: float) -> bool:
             samples.append((memory, files, atoms))
             print(f"{minute:4} min  {memory:7} kB  {files:4} open files  {atoms:6} atoms", flush=True)
         first, last = samples[0], samples[-1]
-    grown = [what for what, a, b in zip(("memory", "open files", "atoms"), first, last) if b > a * _GROWTH]
+    grown = [what for what, a, b in zip(("memory", "open files", "atoms"), first, last) if b > a * _MAX_GROWTH]
     outcome = f"GREW: {', '.join(grown)}" if grown else "nothing grew"
     print(f"{count} nodes, {minutes:g} minutes, a round a second: {outcome}")
     return not grown
@@ -141,14 +141,14 @@ def main() -> int:
     healing = commands.add_parser("heal")
     healing.add_argument("--nodes", type=int, nargs="+", default=[5, 50])
     healing.add_argument("--tries", type=int, default=10)
-    going = commands.add_parser("go-on")
-    going.add_argument("--nodes", type=int, default=50)
-    going.add_argument("--minutes", type=float, default=10)
-    given = parser.parse_args()
-    if given.command == "go-on":
-        return 0 if go_on(given.nodes, given.minutes) else 1
-    for count in given.nodes:
-        heal(count, given.tries)
+    leak_check = commands.add_parser("go-on")
+    leak_check.add_argument("--nodes", type=int, default=50)
+    leak_check.add_argument("--minutes", type=float, default=10)
+    arguments = parser.parse_args()
+    if arguments.command == "go-on":
+        return 0 if check_for_leaks(arguments.nodes, arguments.minutes) else 1
+    for count in arguments.nodes:
+        heal(count, arguments.tries)
     return 0
 
 

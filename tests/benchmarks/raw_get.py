@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A list of the Kubernetes API, read with the standard library alone: the least that anybody could do."""
+"""A baseline that lists Kubernetes resources with only the standard library."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ PAGE = 500
 
 
 def get(auth: Mapping[str, Any], path: str) -> int:
-    """:returns: how many pods, or endpoints of slices, the pages listed."""
+    """Fetch all pages of a list, and return the number of pods or endpoints in them."""
     url = urllib.parse.urlsplit(auth["host"])
     context = ssl.create_default_context(cafile=auth["ca_cert"])
     connection = http.client.HTTPSConnection(url.hostname, url.port, context=context)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read and plan a cluster of simulated members, in a process that has imported nothing else."""
+"""Reads and plans a cluster of simulated members with minimal imports, to measure peak memory."""
 
 from __future__ import annotations
 
@@ -16,9 +16,7 @@ from tests.harness.erlang.simulated import address
 
 
 def whole(port: int, count: int) -> None:
-    """
-    :param port: that of the members.
-    """
+    """Inspect ``count`` simulated members on ``port``, and assert that the cluster is whole."""
     topology = {
         "topology": "chat",
         "strategy": "static",

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a change in Kubernetes to the healed mesh by way of ansible-rulebook, and the memory that this takes.
+"""Measures the time from a change in Kubernetes to a healed mesh through ansible-rulebook, and its memory use.
 
 PYTHONPATH=.:.build/collections python -m tests.benchmarks.rulebook_path [5 50]
 """
@@ -25,13 +25,13 @@ from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.waiting import wait_until
 
 RUNS = 7
-_SOON = 120
+_TIMEOUT = 120
 _PAUSE = 1
 STEPS = ("event", "playbook starts", "healed")
 
 
 def topologies(api: KubeDouble, port: int | None) -> dict[str, object]:
-    """Without the policy's own waits."""
+    """Return an inventory with one Kubernetes topology that prunes without waiting for confirmations."""
     config = {"namespace": api.namespace, "node_basename": "app", "lookup": "pods", **api.auth}
     chat = {"strategy": "kubernetes", "config": config, "driver_config": {"cookie": COOKIE, "port": port}}
     return {
@@ -40,16 +40,16 @@ def topologies(api: KubeDouble, port: int | None) -> dict[str, object]:
     }
 
 
-def name_of(node: Beam) -> str:
+def pod_name(node: Beam) -> str:
     return f"app-{node.address.replace('.', '-')}"
 
 
-def seconds_of(running: Rulebook, change: Callable[[], None], is_healed: Callable[[], bool]) -> tuple[float, ...]:
+def time_steps(running: Rulebook, change: Callable[[], None], is_healed: Callable[[], bool]) -> tuple[float, ...]:
     recaps = running.count("PLAY RECAP")
     seen = len(running.lines)
     began = time.time()
     change()
-    wait_until(is_healed, _SOON, "the change to be healed")
+    wait_until(is_healed, _TIMEOUT, "the change to be healed")
     healed = time.time()
     running.wait_for("PLAY RECAP", recaps + 1)
     time.sleep(_PAUSE + 1)
@@ -69,26 +69,26 @@ def measure(count: int, directory: Path) -> None:
     with kube_api() as api, beams(count + 1) as nodes:
         *members, extra = nodes
         for node in members:
-            api.add_pod(name_of(node), node.address)
+            api.add_pod(pod_name(node), node.address)
         file = directory / "app.cluster.yml"
         file.write_text(json.dumps(topologies(api, nodes[0].port)))
         variables: dict[str, Any] = {"heal_interval": 3600, "heal_pause": _PAUSE, "heal_repeat": 0}
         began = time.time()
         with rulebook(Ansible(directory), "selfheal.cluster.heal", file, **variables) as running:
-            wait_whole(members, _SOON)
+            wait_whole(members, _TIMEOUT)
             print(f"{count} nodes, from the start of ansible-rulebook to the healed mesh: {time.time() - began:.1f} s")
             running.wait_for("PLAY RECAP")
             time.sleep(_PAUSE + 1)
             joins, prunes = [], []
             for _run in range(RUNS):
                 joins.append(
-                    seconds_of(
+                    time_steps(
                         running,
-                        lambda: api.add_pod(name_of(extra), extra.address),
+                        lambda: api.add_pod(pod_name(extra), extra.address),
                         lambda: len(extra.peers()) == count and is_whole(nodes, steady=False),
                     )
                 )
-                prunes.append(seconds_of(running, lambda: api.remove_pod(name_of(extra)), lambda: not extra.peers()))
+                prunes.append(time_steps(running, lambda: api.remove_pod(pod_name(extra)), lambda: not extra.peers()))
             report(f"{count} nodes and one that joins", joins)
             report(f"{count} nodes and one that is pruned", prunes)
             print(f"memory of ansible-rulebook, its Java included: {memory_of(running.process.pid)} kB")

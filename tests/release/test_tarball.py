@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The release tarball that RELEASE_TARBALL names: what is in it, and what it does once it is installed.
+"""Tests of the release tarball that RELEASE_TARBALL names: its contents, and its playbooks once installed.
 
 `.venv/nox/bin/nox -s tarball` builds it and runs this.
 """
@@ -22,10 +22,19 @@ from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole
 from tests.harness.paths import ROOT
 from tests.harness.pipes import pipe
 
-USED = {"extensions", "meta", "playbooks", "plugins", "roles"}
-READ = {"CHANGELOG.md", "CONTRIBUTING.md", "COPYING", "LICENSES", "README.md", "REUSE.toml", "SECURITY.md", "docs"}
-LEFT_OUT = "docs/examples/"  # read in the repository, where they can be copied from
-MADE = {"FILES.json", "MANIFEST.json", "changelogs"}
+RUNTIME = {"extensions", "meta", "playbooks", "plugins", "roles"}
+DOCUMENTATION = {
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
+    "COPYING",
+    "LICENSES",
+    "README.md",
+    "REUSE.toml",
+    "SECURITY.md",
+    "docs",
+}
+EXCLUDED = "docs/examples/"  # only in the repository, where users can copy them
+GENERATED = {"FILES.json", "MANIFEST.json", "changelogs"}
 
 
 @pytest.fixture(scope="module")
@@ -41,7 +50,7 @@ def files(tarball: Path) -> set[str]:
 
 @pytest.fixture
 def installed(tarball: Path, tmp_path: Path) -> Ansible:
-    """Ansible that finds the collection only where the tarball was installed."""
+    """An Ansible that finds the collection only in the directory where the tarball was installed."""
     place = tmp_path / "collections"
     ansible = Ansible(tmp_path, ANSIBLE_COLLECTIONS_PATH=str(place))
     ansible.run("ansible-galaxy", "collection", "install", str(tarball), "-p", str(place), "--offline").ok()
@@ -59,14 +68,16 @@ def tracked() -> set[str]:
     return set(subprocess.run(listed, cwd=ROOT, check=True, capture_output=True, text=True).stdout.splitlines())
 
 
-def test_it_has_all_that_is_used_or_read_and_nothing_of_the_development(files: set[str]) -> None:
-    assert {name.partition("/")[0] for name in files} == USED | READ | MADE
-    wanted = {name for name in tracked() if name.partition("/")[0] in USED | READ and (ROOT / name).is_file()}
-    wanted = {name for name in wanted if not name.startswith(LEFT_OUT)}
-    assert {name for name in files if name.partition("/")[0] not in MADE} == wanted
+def test_tarball_has_all_runtime_and_doc_files_and_no_development_files(files: set[str]) -> None:
+    assert {name.partition("/")[0] for name in files} == RUNTIME | DOCUMENTATION | GENERATED
+    wanted = {
+        name for name in tracked() if name.partition("/")[0] in RUNTIME | DOCUMENTATION and (ROOT / name).is_file()
+    }
+    wanted = {name for name in wanted if not name.startswith(EXCLUDED)}
+    assert {name for name in files if name.partition("/")[0] not in GENERATED} == wanted
 
 
-def test_its_changelog_tells_of_this_release(tarball: Path, files: set[str]) -> None:
+def test_tarball_changelog_describes_this_release(tarball: Path, files: set[str]) -> None:
     version = yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]
     assert tarball.name == f"selfheal-cluster-{version}.tar.gz"
     assert not [name for name in files if name.startswith("changelogs/fragments/")]
@@ -77,7 +88,7 @@ def test_its_changelog_tells_of_this_release(tarball: Path, files: set[str]) -> 
     assert f"v{version}".replace(".", r"\.") in shown
 
 
-def test_its_playbooks_run_by_their_names(installed: Ansible, nodes: list[Beam]) -> None:
+def test_installed_playbooks_run_by_their_collection_names(installed: Ansible, nodes: list[Beam]) -> None:
     inventory = installed.home / "app.cluster.yml"
     topology = {
         "strategy": "static",
@@ -96,7 +107,7 @@ def test_its_playbooks_run_by_their_names(installed: Ansible, nodes: list[Beam])
     installed.playbook("selfheal.cluster.check", "-i", str(inventory)).ok()
 
 
-def test_what_was_installed_is_what_was_built(installed: Ansible) -> None:
+def test_installed_collection_verifies_and_has_docs(installed: Ansible) -> None:
     installed.run("ansible-galaxy", "collection", "verify", "selfheal.cluster", "--offline").ok()
     shown = installed.run("ansible-doc", "selfheal.cluster.membership").ok()
     assert "selfheal.cluster.membership" in shown.stdout

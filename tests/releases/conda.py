@@ -1,13 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Releases from conda-forge, each in an environment of its own. They install in seconds, and need no root."""
+"""Installs server versions from conda-forge, each in its own environment. This takes seconds and needs no root."""
 
 from __future__ import annotations
 
 import json
 import os
-import shutil
 import subprocess
 import sys
 from collections.abc import Mapping
@@ -20,7 +19,7 @@ from tests.releases.suites import SOFTWARE
 
 
 class Conda:
-    """The environments of one suite."""
+    """The conda environments of one suite."""
 
     python = sys.executable
 
@@ -46,9 +45,3 @@ class Conda:
 def version_in(prefix: Path, package: str) -> str:
     (record,) = prefix.glob(f"conda-meta/{package}-[0-9]*.json")
     return json.loads(record.read_text())["version"]
-
-
-def version_of(program: str) -> str | None:
-    """Return the version of the package of this name, if the program on the PATH comes from conda-forge."""
-    prefix = Path(shutil.which(program) or "/usr/bin/none").parents[1]
-    return version_in(prefix, program) if (prefix / "conda-meta").is_dir() else None

@@ -1,15 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Debian suite in a folder, with the packages that are tried, and nothing of it running.
+"""Installs a Debian suite and its server packages into a chroot, without starting any service.
 
     folder = RootFolder("trixie", place)      # place/root, place/bin, place/made.json
-    folder.prepare()                          # made, or brought up to date
+    folder.prepare()                          # create or update it
     folder.install({"RabbitMQ": "4.0"})       # {"RabbitMQ": "4.0.5"}
     folder.path                               # a PATH on which its programs come first
 
-What is in ``bin`` runs a program of the folder in it, so that tests start it by its name as they start any other. The
-stamp ``made.json`` is there only while nothing is being changed: a folder without one is made anew.
+``bin`` holds wrappers that run each program inside the chroot, so that tests start it by its usual name. The stamp
+``made.json`` is absent during changes, so a chroot that an interrupted run left behind is rebuilt.
 """
 
 from __future__ import annotations
@@ -32,25 +32,26 @@ from tests.releases.suites import SOFTWARE, Software
 
 KEYRING = Path("/usr/share/keyrings/debian-archive-keyring.gpg")
 _SCRIPTS = Path("/usr/share/debootstrap/scripts")
-_WITHIN = 900
-# All that they start ends with them.
-_ALONE = ("unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child", "--")
-_NOTHING_STARTS = "#!/bin/sh\nexit 101\n"
-# A mirror that has not changed for half a year is dead: point releases of stable come every two months or so.
+_COMMAND_TIMEOUT = 900
+# A PID namespace ends every process that the command started when the command exits.
+_ISOLATED = ("unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child", "--")
+_DENY_SERVICES = "#!/bin/sh\nexit 101\n"
+# Reject a mirror that has not changed for half a year: Debian stable has a point release about every two months.
 _APT = """APT::Install-Recommends "false";
 Acquire::Retries "3";
 Acquire::Max-ValidTime "15552000";
 DPkg::Options:: "--force-unsafe-io";
 """
-_PROGRAM = """#!/bin/sh
+_WRAPPER = """#!/bin/sh
 exec {enter} {root} {program} "$@"
 """
 
 
 class RootFolder:
-    """
-    :param place: the directory that is its own.
-    :param expired: take lists of packages whose date is over, and nothing else that apt refuses.
+    """A Debian chroot for one suite.
+
+    :param place: the directory for the chroot, its wrappers and its stamp.
+    :param expired: accept expired package lists. All other checks of apt still apply.
     """
 
     def __init__(self, suite: str, place: Path, *, expired: bool = False) -> None:
@@ -63,7 +64,7 @@ class RootFolder:
 
     @property
     def python(self) -> str:
-        """That runs the tests: this one."""
+        """The Python that runs the tests, which is the current interpreter."""
         return sys.executable
 
     @property
@@ -72,20 +73,20 @@ class RootFolder:
 
     @property
     def date(self) -> str:
-        """Of the mirror's list of packages, as the archive signed it."""
+        """The date of the mirror's signed package list."""
         for release in sorted((self._root / "var/lib/apt/lists").glob("*_InRelease")):
             if found := re.search(r"^Date: (.+)$", release.read_text(), re.MULTILINE):
                 return parsedate_to_datetime(found[1]).date().isoformat()
         raise NotTried("the mirror's list of packages has no date")
 
     def prepare(self) -> None:
-        """Make it, or bring it up to date.
+        """Create the chroot, or update it.
 
-        :raises NotTried: the mirror cannot be reached, is out of date, lacks the suite, or is not to be trusted.
+        :raises NotTried: the mirror is unreachable, expired or untrusted, or lacks the suite.
         """
-        _require()
+        _check_prerequisites()
         self._source = debian_mirror() or ""
-        if self._made_from() != self._source:
+        if self._stamped_mirror() != self._source:
             self._bootstrap()
         shutil.copyfile("/etc/resolv.conf", self._root / "etc/resolv.conf")
         self._apt("update", "--error-on=any", *(["-o", "Acquire::Check-Valid-Until=false"] if self._expired else []))
@@ -93,26 +94,25 @@ class RootFolder:
         self._apt("dist-upgrade")
         shutil.rmtree(self._bin, ignore_errors=True)
         self._bin.mkdir()
-        self._offer(["/usr/bin/dpkg"])
+        self._write_wrappers(["/usr/bin/dpkg"])
         self._write_stamp()
 
     def install(self, series: Mapping[str, str]) -> dict[str, str | NotTried]:
-        """
-        :param series: by software.
-        :returns: the version of each one's first package, or why it is not tried: the suite does not have it, or a
-            program of it would be this machine's.
+        """Install the servers named in ``series``, and return the version of each.
+
+        The value is a NotTried if the suite lacks a package or one of the server's programs.
         """
         wanted = [SOFTWARE[name] for name in series]
         try:
-            # One after the other they take several times as long.
+            # One apt call for all packages is several times faster than one per server.
             self._install([package for software in wanted for package in software.packages])
             refused = {}
         except NotTried:
-            refused = {software.name: problem for software in wanted if (problem := self._refused(software))}
+            refused = {software.name: problem for software in wanted if (problem := self._install_error(software))}
         installed = self._installed()
-        there = [software for software in wanted if software.name not in refused]
-        self._offer(self._programs_of([package for software in there for package in software.packages]))
-        return refused | {software.name: self._version(software, installed) for software in there}
+        available = [software for software in wanted if software.name not in refused]
+        self._write_wrappers(self._programs_of([package for software in available for package in software.packages]))
+        return refused | {software.name: self._version(software, installed) for software in available}
 
     def _install(self, packages: Sequence[str]) -> None:
         self._apt("install", "--simulate", *packages)
@@ -120,7 +120,7 @@ class RootFolder:
         self._apt("install", *packages)
         self._write_stamp()
 
-    def _refused(self, software: Software) -> NotTried | None:
+    def _install_error(self, software: Software) -> NotTried | None:
         try:
             self._install(software.packages)
         except NotTried as problem:
@@ -133,7 +133,7 @@ class RootFolder:
                 return NotTried(f"its packages have no program {program}")
         return upstream(installed[software.packages[0]])
 
-    def _made_from(self) -> str | None:
+    def _stamped_mirror(self) -> str | None:
         try:
             stamp = json.loads(self._stamp.read_text())
         except (FileNotFoundError, ValueError):
@@ -146,20 +146,20 @@ class RootFolder:
         self._stamp.write_text(json.dumps(content, indent=1) + "\n")
 
     def _installed(self) -> dict[str, str]:
-        """Packages and their versions."""
+        """Return the version of each installed package."""
         listed = self._run("dpkg-query", "--show", "--showformat", "${Package} ${Version}\n")
         return dict(line.split() for line in listed.splitlines())
 
     def _bootstrap(self) -> None:
         self._remove()
         self._root.parent.mkdir(parents=True, exist_ok=True)
-        # debootstrap's own list of suites is as old as it is, and newer ones are made as unstable is.
+        # debootstrap has no script for suites newer than itself. They use the script of unstable (sid).
         script = self.suite if (_SCRIPTS / self.suite).exists() else "sid"
         checked = ("--force-check-gpg", f"--keyring={KEYRING}")
         command = ("debootstrap", "--variant=minbase", *checked, self.suite, str(self._root), self._source, script)
-        _told([*_ALONE, *command], "debootstrap")
+        _run_checked([*_ISOLATED, *command], "debootstrap")
         policy = self._root / "usr/sbin/policy-rc.d"
-        policy.write_text(_NOTHING_STARTS)
+        policy.write_text(_DENY_SERVICES)
         policy.chmod(0o755)
         (self._root / "etc/apt/apt.conf.d/90releases").write_text(_APT)
         self._write_stamp()
@@ -167,7 +167,7 @@ class RootFolder:
     def _remove(self) -> None:
         self._stamp.unlink(missing_ok=True)
         if self._root.exists():
-            # Behind a mount would be files of others.
+            # rmtree would follow a mount and delete files outside the chroot.
             assert str(self._root) not in Path("/proc/self/mountinfo").read_text(), f"mounted in {self._root}"
             shutil.rmtree(self._root)
 
@@ -176,38 +176,38 @@ class RootFolder:
 
     def _run(self, *command: str) -> str:
         enter = (str(ROOT / "scripts" / "in-root"), str(self._root))
-        return _told([*_ALONE, *enter, *command], command[0])
+        return _run_checked([*_ISOLATED, *enter, *command], command[0])
 
     def _programs_of(self, packages: Sequence[str]) -> list[str]:
         files = self._run("dpkg", "--listfiles", *packages).splitlines()
         return [file for file in files if re.fullmatch(r"(/usr)?/s?bin/[^/]+", file)]
 
-    def _offer(self, programs: Sequence[str]) -> None:
-        """On :attr:`path`. ``dpkg`` is, as tests ask it where a package keeps its files."""
+    def _write_wrappers(self, programs: Sequence[str]) -> None:
+        """Put wrappers for the programs on :attr:`path`. Tests use the ``dpkg`` wrapper to locate a package's files."""
         for program in programs:
             file = self._bin / Path(program).name
-            file.write_text(_PROGRAM.format(enter=ROOT / "scripts" / "in-root", root=self._root, program=program))
+            file.write_text(_WRAPPER.format(enter=ROOT / "scripts" / "in-root", root=self._root, program=program))
             file.chmod(0o755)
 
 
 def upstream(version: str) -> str:
-    """What Debian calls 1:27.3.4.1+dfsg-1+deb13u4 is 27.3.4.1."""
+    """Strip Debian's additions from a version: 1:27.3.4.1+dfsg-1+deb13u4 becomes 27.3.4.1."""
     without_revision = re.sub(r"-[^-]*$", "", re.sub(r"^\d+:", "", version))
     return re.sub(r"[+~](dfsg|ds|repack).*$", "", without_revision)
 
 
-def _require() -> None:
+def _check_prerequisites() -> None:
     if os.geteuid() != 0:
-        raise NotTried("only root can make a root folder")
+        raise NotTried("creating a Debian chroot requires root")
     for program in ("debootstrap", "unshare", "chroot"):
         if not shutil.which(program):
-            raise NotTried(f"there is no {program} here")
+            raise NotTried(f"{program} is not installed")
     if not KEYRING.exists():
-        raise NotTried("Debian's keyring is not here, and packages are not taken unchecked")
+        raise NotTried("Debian's keyring is missing, so package signatures cannot be verified")
 
 
-def _told(command: Sequence[str], program: str) -> str:
-    """Its output. What it says when it fails is told without the mirror's address, which is this machine's."""
+def _run_checked(command: Sequence[str], program: str) -> str:
+    """Run a command and return its output. On failure, raise NotTried with the mirror's address removed."""
     environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
     try:
         done = subprocess.run(
@@ -218,18 +218,18 @@ def _told(command: Sequence[str], program: str) -> str:
             stderr=subprocess.STDOUT,
             text=True,
             errors="replace",
-            timeout=_WITHIN,
+            timeout=_COMMAND_TIMEOUT,
             check=False,
         )
     except subprocess.TimeoutExpired:
-        raise NotTried(f"{program} did not end within {_WITHIN} s") from None
+        raise NotTried(f"{program} did not finish within {_COMMAND_TIMEOUT} s") from None
     if done.returncode != 0:
         raise NotTried(f"{program}: {reason(done.stdout)}")
     return done.stdout
 
 
 def reason(output: str) -> str:
-    """The first error that a program told, or its last line."""
-    lines = [line.strip() for line in output.splitlines() if line.strip()] or ["it failed and said nothing"]
+    """Return the first apt error in a command's output, or else its last line, with URLs removed."""
+    lines = [line.strip() for line in output.splitlines() if line.strip()] or ["failed without output"]
     line = next((line for line in lines if line.startswith(("E:", "Err:"))), lines[-1])
     return re.sub(r"\b\w+://\S+", "the mirror", line.removeprefix("E: "))[:300]

@@ -1,17 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which releases are tried, and what with: those of the tests that are about the software.
+"""The server versions that ``make releases`` tests, and the tests for each server.
 
-A suite is named, and so is the series that it has. The version is found; one of another series is tried as well, and
-the series that was named is then told as not tried.
+A suite names the version series that it expects. If it provides another series, that series is tested and the expected
+series is reported as not tested.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-_MESH = (
+_MESH_TESTS = (
     "tests/system/test_converge_erlang.py",
     "tests/system/test_converge_tls.py",
     "tests/system/test_erlang_by_hand.py",
@@ -19,29 +19,29 @@ _MESH = (
     "tests/system/test_fence.py",
     "tests/faults/test_members.py",
 )
-_ANSWERS = "tests/releases/test_answers.py::test_"
+_SMOKE = "tests/releases/test_smoke.py::test_"
 
 
 @dataclass(frozen=True)
 class Software:
-    """What is tried of it.
+    """A server and its tests.
 
-    :param packages: the first one says the version.
-    :param programs: what the tests start; each has to come from the release.
-    :param tests: as pytest takes them.
-    :param environment: what the tests are told besides.
+    :param packages: the Debian packages. The first determines the version.
+    :param programs: the programs that the tests start. Each must come from the version under test.
+    :param coverage: what the tests cover, for the docs.
+    :param tests: pytest node IDs or files.
+    :param environment: extra environment variables for the tests.
     """
 
     name: str
     packages: tuple[str, ...]
     programs: tuple[str, ...]
-    story: str
+    coverage: str
     tests: tuple[str, ...]
     environment: dict[str, str] = field(default_factory=dict)
 
 
-_DNS = ("tests/system/test_dns.py", "tests/system/test_dns_srv.py")
-_STARTS = "installs, starts and answers"
+_DNS_TESTS = ("tests/system/test_dns.py", "tests/system/test_dns_srv.py")
 SOFTWARE = {
     software.name: software
     for software in (
@@ -49,14 +49,14 @@ SOFTWARE = {
             "Erlang/OTP",
             ("erlang-base", "erlang-ssl"),
             ("erl", "epmd"),
-            "a split healed, join, prune without a lost link, black holes, TLS, fence, faults of members",
-            (f"{_ANSWERS}otp", *_MESH),
+            "healing a split, joining, pruning without losing other links, unresponsive nodes, TLS and fencing",
+            (f"{_SMOKE}otp_version_matches_its_package_and_nodes_connect", *_MESH_TESTS),
         ),
         Software(
             "RabbitMQ",
             ("rabbitmq-server",),
             ("erl", "rabbitmqctl"),
-            "nodes joined and replaced, data that is kept, partition; the driver erlang leaves their links alone",
+            "joining and replacing nodes without data loss, partitions, and that driver erlang leaves brokers alone",
             (
                 "tests/system/test_rabbitmq.py",
                 "tests/system/test_rabbitmq_doubt.py",
@@ -68,28 +68,37 @@ SOFTWARE = {
             "ejabberd",
             ("ejabberd",),
             ("erl", "ejabberdctl"),
-            "join, leave, a dead member, a lost database, partition, split",
+            "joining, leaving, a dead member, a lost database, partitions and separate clusters",
             ("tests/system/test_ejabberd.py",),
         ),
         Software(
             "Serf",
             ("serf",),
             ("serf",),
-            "driver exec: islands merged, join, a failed agent pruned, a hung agent",
+            "driver exec: joining, merging islands, pruning a failed agent, and frozen agents",
             ("tests/system/test_exec_serf.py",),
         ),
-        Software("Knot", ("knot",), ("knotd",), "strategies dns and dns_srv", _DNS),
-        Software("BIND", ("bind9",), ("named",), "strategies dns and dns_srv", _DNS, {"TEST_NAMESERVER": "named"}),
+        Software("Knot", ("knot",), ("knotd",), "strategies dns and dns_srv", _DNS_TESTS),
+        Software(
+            "BIND", ("bind9",), ("named",), "strategies dns and dns_srv", _DNS_TESTS, {"TEST_NAMESERVER": "named"}
+        ),
         Software(
             "etcd",
             ("etcd-server",),
             ("etcd",),
-            "dead and live members replaced, quorum, users, TLS",
-            (f"{_ANSWERS}etcd", *(f"tests/system/test_etcd{of}.py" for of in ("", "_members", "_runs"))),
+            "replacing dead and live members, quorum, authentication and TLS",
+            (
+                f"{_SMOKE}etcd_version_matches_its_package",
+                *(f"tests/system/test_etcd{suffix}.py" for suffix in ("", "_members", "_runs")),
+            ),
         ),
-        Software("Valkey", ("valkey-server",), ("valkey-server",), _STARTS, (f"{_ANSWERS}valkey",)),
-        Software("Redis", ("redis-server",), ("redis-server",), _STARTS, (f"{_ANSWERS}redis",)),
-        Software("Elixir", ("elixir",), ("elixir",), "its nodes are joined", (f"{_ANSWERS}elixir",)),
+        Software(
+            "Elixir",
+            ("elixir",),
+            ("elixir",),
+            "connecting nodes that run Elixir",
+            (f"{_SMOKE}elixir_version_matches_its_package_and_nodes_connect",),
+        ),
     )
 }
 
@@ -98,7 +107,8 @@ SOFTWARE = {
 class Suite:
     """A release of Debian, or packages of conda-forge.
 
-    :param series: of each software in it, as the beginning of a version.
+    :param title: the source of the packages, for the docs.
+    :param series: for each server, the expected version prefix.
     """
 
     name: str
@@ -112,7 +122,7 @@ SUITES = {
     for suite in (
         Suite(
             "trixie",
-            "Debian 13 (trixie), stable",
+            "Debian 13",
             {
                 "Erlang/OTP": "27",
                 "RabbitMQ": "4.0",
@@ -125,7 +135,7 @@ SUITES = {
         ),
         Suite(
             "forky",
-            "Debian 14 (forky), testing",
+            "Debian 14 (testing)",
             {
                 "Erlang/OTP": "29",
                 "RabbitMQ": "4.3",
@@ -138,15 +148,13 @@ SUITES = {
             },
         ),
         *(
-            Suite(f"rabbitmq-{series}", f"conda-forge: RabbitMQ {series}", {"RabbitMQ": series}, from_conda=True)
+            Suite(f"rabbitmq-{series}", "conda-forge", {"RabbitMQ": series}, from_conda=True)
             for series in ("3.12", "3.13", "4.1", "4.2")
         ),
-        # Valkey has a program redis-server too, so Redis comes last and is first on the PATH.
-        Suite("redis", "conda-forge: Redis and Valkey", {"Valkey": "9", "Redis": "8"}, from_conda=True),
     )
 }
 
 
 def belongs(version: str, series: str) -> bool:
-    """Whether a version is one of a series: 4.0.5 is one of 4.0, and 4.01 is not."""
+    """Return True if a version is in a series: 4.0.5 is in 4.0, but 4.01 is not."""
     return (version + ".").startswith(series + ".") or version.startswith((series + "~", series + "rc"))

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tests run with a release, and what they say about it.
+"""Runs the tests with one server version, and decides whether that version caused their failures.
 
-No test is repeated. One that fails is run with the software of this machine, outside of the release. If it passes
-there, **the release broke it**. If it fails there too, **the test is broken**, or the collection is.
-Where this machine has no such software to compare with, nobody can say which.
+A failed test is never retried with the same version. It is run with this machine's own version instead. If it passes
+there, the version under test broke it. If it fails there too, the test or the collection is broken. If this machine has
+no version of its own, the cause is undecided.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from xml.etree import ElementTree
 from tests.harness.paths import ROOT
 
 PASSED, BROKEN, TEST_BROKEN, UNDECIDED, NOT_TRIED = "passed", "broken", "test broken", "undecided", "not tried"
-_SHOWN = 3
+_MAX_NAMES_SHOWN = 3
 _NOTHING_RAN = 5
 
 
 @dataclass(frozen=True)
 class Where:
-    """What the tests run with: an interpreter, and where they find programs."""
+    """The Python interpreter and the PATH with which tests run."""
 
     python: str
     path: str
@@ -35,24 +35,24 @@ class Where:
 
 @dataclass(frozen=True)
 class Outcomes:
-    """Tests by name, as pytest takes it."""
+    """The pytest node IDs of the tests that passed and failed."""
 
     passed: frozenset[str] = frozenset()
     failed: frozenset[str] = frozenset()
 
     def of(self, tests: Iterable[str]) -> Outcomes:
-        """Only these, which are files or tests."""
+        """Return the outcomes of only the given test files or tests."""
         wanted = set(tests)
-        return Outcomes(_those(self.passed, wanted), _those(self.failed, wanted))
+        return Outcomes(_select(self.passed, wanted), _select(self.failed, wanted))
 
 
-def _those(names: Iterable[str], wanted: Set[str]) -> frozenset[str]:
+def _select(names: Iterable[str], wanted: Set[str]) -> frozenset[str]:
     return frozenset(name for name in names if wanted & {name.partition("::")[0], name.partition("[")[0]})
 
 
 @dataclass(frozen=True)
 class Verdict:
-    """One of the words above, why, and how many tests passed."""
+    """The verdict on a version (such as PASSED or BROKEN), its reason, and the number of tests that passed."""
 
     word: str
     why: str = ""
@@ -60,8 +60,9 @@ class Verdict:
 
 
 def run(tests: Iterable[str], where: Where, environment: Mapping[str, str]) -> Outcomes:
-    """
-    :raises RuntimeError: pytest itself cannot do it.
+    """Run tests with pytest, and return their outcomes.
+
+    :raises RuntimeError: pytest itself failed.
     """
     with tempfile.TemporaryDirectory(prefix="releases-") as directory:
         report = Path(directory) / "report.xml"
@@ -92,7 +93,7 @@ def run(tests: Iterable[str], where: Where, environment: Mapping[str, str]) -> O
 
 
 def read(report: str) -> Outcomes:
-    """A report of pytest's, in JUnit's form; what was skipped has neither passed nor failed."""
+    """Parse a JUnit report from pytest. Skipped tests count as neither passed nor failed."""
     passed, failed = set(), set()
     for case in ElementTree.fromstring(report).iter("testcase"):
         file = case.attrib["file"]
@@ -107,23 +108,24 @@ def read(report: str) -> Outcomes:
     return Outcomes(frozenset(passed - failed), frozenset(failed))
 
 
-def judge(tried: Outcomes, here: Callable[[Iterable[str]], Outcomes] | None) -> Verdict:
-    """
-    :param tried: of the tests with the release.
-    :param here: runs tests without the release, if this machine can.
+def judge(tried: Outcomes, baseline: Callable[[Iterable[str]], Outcomes] | None) -> Verdict:
+    """Return the verdict on a version.
+
+    :param tried: the outcomes with the version under test.
+    :param baseline: runs tests with this machine's own version, or None if it has none.
     """
     passed = len(tried.passed)
     if not tried.failed:
         return Verdict(PASSED, passed=passed) if passed else Verdict(NOT_TRIED, "no test ran")
-    if here is None:
-        return Verdict(UNDECIDED, f"nothing here to compare with: {_names(tried.failed)}", passed)
-    sound = tried.failed & here(tried.failed).passed
-    if sound:
-        return Verdict(BROKEN, f"passes without it: {_names(sound)}", passed)
-    return Verdict(TEST_BROKEN, f"fails without it too: {_names(tried.failed)}", passed)
+    if baseline is None:
+        return Verdict(UNDECIDED, f"no other version to compare with: {_format_names(tried.failed)}", passed)
+    passing = tried.failed & baseline(tried.failed).passed
+    if passing:
+        return Verdict(BROKEN, f"passes with the baseline version: {_format_names(passing)}", passed)
+    return Verdict(TEST_BROKEN, f"also fails with the baseline version: {_format_names(tried.failed)}", passed)
 
 
-def _names(tests: Iterable[str]) -> str:
+def _format_names(tests: Iterable[str]) -> str:
     names = sorted(test.rpartition("/")[2] for test in tests)
-    more = len(names) - _SHOWN
-    return ", ".join(names[:_SHOWN]) + (f" and {more} more" if more > 0 else "")
+    more = len(names) - _MAX_NAMES_SHOWN
+    return ", ".join(names[:_MAX_NAMES_SHOWN]) + (f" and {more} more" if more > 0 else "")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The benchmarks measure what they say, once and small, and say it rightly."""
+"""Tests of the benchmarks' statistics and output, and a smoke test of each benchmark."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.benchmarks import findings
+from tests.benchmarks import findings, page
 from tests.benchmarks.findings import ROWS, Finding, growth, text
 from tests.harness.paths import ROOT
 
-_MINUTES = 300
+_TIMEOUT = 300
 
 
-def _found(size: int, ours: float, theirs: float, goals: Mapping[str, float] | None = None) -> Finding:
+def _finding(size: int, ours: float, theirs: float, goals: Mapping[str, float] | None = None) -> Finding:
     return Finding(
         "Work", size, {"ours": [ours, ours * 2, ours], "theirs": [theirs, theirs, theirs]}, goals=goals or {}
     )
@@ -33,37 +33,46 @@ def test_a_ratio_is_the_median_of_pairs() -> None:
     assert "ours is 2.00 × (NOT REACHED: 1.90 ×)" in text(found)
 
 
-def test_a_goal_below_one_says_how_much_faster() -> None:
-    assert "ours is 10.0 × faster (reached: 5.0 × faster)" in text(_found(10, 1, 10, goals={"theirs": 0.2}))
-    assert "(NOT REACHED: 20.0 × faster)" in text(_found(10, 1, 10, goals={"theirs": 0.05}))
+def test_goal_below_one_is_shown_as_a_speedup() -> None:
+    assert "ours is 10.0 × faster (reached: 5.0 × faster)" in text(_finding(10, 1, 10, goals={"theirs": 0.2}))
+    assert "(NOT REACHED: 20.0 × faster)" in text(_finding(10, 1, 10, goals={"theirs": 0.05}))
 
 
-def test_a_limit_of_our_own() -> None:
+def test_absolute_goal_is_shown_as_reached_or_not() -> None:
     assert "reached: at most 2 s" in text(Finding("Work", 1, {"ours": [1.5]}, at_most=2.0))
     assert "NOT REACHED: at most 1 s" in text(Finding("Work", 1, {"ours": [1.5]}, at_most=1.0))
 
 
-def test_a_goal_without_its_contestant_is_told() -> None:
+def test_goal_with_an_unmeasured_baseline_is_shown_as_not_compared() -> None:
     found = Finding("Work", 1, {"ours": [1.5]}, goals={"theirs": 0.5})
     assert text(found).splitlines()[-1].split() == ["theirs", "not", "compared"]
 
 
-def test_how_it_grows_from_size_to_size() -> None:
-    found = [_found(size, seconds, 1) for size, seconds in ((1, 1), (10, 10), (100, 1000))]
+def test_growth_exponent_is_shown_between_sizes() -> None:
+    found = [_finding(size, seconds, 1) for size, seconds in ((1, 1), (10, 10), (100, 1000))]
     assert growth(found) == "Work, 1 to 10 to 100: ours grows with the size to the power of 1.00, 2.00"
 
 
-def test_what_was_measured_is_kept(tmp_path: Path) -> None:
-    found = [_found(10, 1, 2, goals={"theirs": 1.0}), Finding("Other", 1, {"ours": [0.0]}, unit="links", at_most=0)]
+def test_findings_are_saved_and_loaded_unchanged(tmp_path: Path) -> None:
+    found = [_finding(10, 1, 2, goals={"theirs": 1.0}), Finding("Other", 1, {"ours": [0.0]}, unit="links", at_most=0)]
     findings.write(tmp_path / "work.json", found)
     assert findings.read(tmp_path / "work.json") == found
 
 
+def test_table_updates_measured_rows_and_keeps_the_others() -> None:
+    guide = page.GUIDE.read_text()
+    assert page.table({}, {}, guide) in guide
+    work, baseline = "Converge a large fleet", "a tenth of the topologies"
+    measured = Finding(work, 10, {"ours": [8.0], baseline: [1.0]}, goals={baseline: 10})
+    updated = page.table({work: [measured]}, {work: "fleet"}, guide).splitlines()
+    assert [line for line in updated if line not in guide] == [f"   {work},10,8 s,{baseline},,8.00 ×,≤ 10 ×,fleet"]
+
+
 @pytest.mark.extended
-@pytest.mark.timeout(_MINUTES)
+@pytest.mark.timeout(_TIMEOUT)
 @pytest.mark.parametrize("row", ROWS)
-def test_each_piece_of_work_can_be_measured(row: str) -> None:
-    """Whoever does not do the work, or not all of it, fails there."""
+def test_each_benchmark_runs_in_quick_mode(row: str) -> None:
+    """Each benchmark asserts that its contestants did the whole job."""
     done = subprocess.run(
         [sys.executable, "-m", "tests.benchmarks", "--quick", row],
         cwd=ROOT,

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The harness of releases: what it calls passed was tried, and what it could not try it says."""
+"""Tests of ``make releases``: it reports "passed" only for what ran, and explains what it could not test."""
 
 from __future__ import annotations
 
+import subprocess
 import sys
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
@@ -17,7 +18,7 @@ from tests.releases import __main__ as releases
 from tests.releases import root_folder
 from tests.releases.conda import Conda
 from tests.releases.not_tried import NotTried
-from tests.releases.page import PAGE, Report, Row, load, page, save, told
+from tests.releases.page import PAGE, Report, Row, format_verdict, load, page, save
 from tests.releases.root_folder import RootFolder, reason, upstream
 from tests.releases.suites import SOFTWARE, SUITES, Suite, belongs
 from tests.releases.trial import (
@@ -40,7 +41,7 @@ pytestmark = pytest.mark.long
 
 
 @pytest.mark.parametrize(
-    ("debian", "own"),
+    ("debian", "version"),
     [
         ("1:27.3.4.1+dfsg-1+deb13u4", "27.3.4.1"),
         ("1:9.20.30-1~deb13u1", "9.20.30"),
@@ -49,12 +50,12 @@ pytestmark = pytest.mark.long
         ("24.12-3+deb13u2", "24.12"),
     ],
 )
-def test_a_version_without_what_debian_adds(debian: str, own: str) -> None:
-    assert upstream(debian) == own
+def test_debian_suffixes_are_stripped_from_a_version(debian: str, version: str) -> None:
+    assert upstream(debian) == version
 
 
 @pytest.mark.parametrize(
-    ("version", "series", "one_of_it"),
+    ("version", "series", "in_series"),
     [
         ("4.0.5", "4.0", True),
         ("4.0", "4.0", True),
@@ -64,21 +65,21 @@ def test_a_version_without_what_debian_adds(debian: str, own: str) -> None:
         ("29.1.1", "2", False),
     ],
 )
-def test_a_version_is_one_of_its_series(version: str, series: str, one_of_it: bool) -> None:
-    assert belongs(version, series) is one_of_it
+def test_version_is_matched_to_its_series(version: str, series: str, in_series: bool) -> None:
+    assert belongs(version, series) is in_series
 
 
 # --- The verdict ---
 
 
-def answers(*outcomes: Outcomes) -> Callable[[Iterable[str]], Outcomes]:
-    """Each asked once, in this order."""
+def fake_runner(*outcomes: Outcomes) -> Callable[[Iterable[str]], Outcomes]:
+    """Return a fake test runner that yields these outcomes, one per call."""
     left = iter(outcomes)
 
-    def asked(_tests: Iterable[str]) -> Outcomes:
+    def run_tests(_tests: Iterable[str]) -> Outcomes:
         return next(left)
 
-    return asked
+    return run_tests
 
 
 def ran(passed: str = "", failed: str = "") -> Outcomes:
@@ -86,28 +87,28 @@ def ran(passed: str = "", failed: str = "") -> Outcomes:
 
 
 @pytest.mark.parametrize(
-    ("tried", "here", "expected"),
+    ("tried", "baseline", "expected"),
     [
         (ran("a b"), [], Verdict(PASSED, passed=2)),
         (ran(), [], Verdict(NOT_TRIED, "no test ran")),
-        (ran("a", "b"), [ran("b")], Verdict(BROKEN, "passes without it: b", 1)),
-        (ran("a", "b"), [ran("", "b")], Verdict(TEST_BROKEN, "fails without it too: b", 1)),
-        (ran("a", "b"), [ran()], Verdict(TEST_BROKEN, "fails without it too: b", 1)),
-        (ran("a", "b c"), [ran("c", "b")], Verdict(BROKEN, "passes without it: c", 1)),
+        (ran("a", "b"), [ran("b")], Verdict(BROKEN, "passes with the baseline version: b", 1)),
+        (ran("a", "b"), [ran("", "b")], Verdict(TEST_BROKEN, "also fails with the baseline version: b", 1)),
+        (ran("a", "b"), [ran()], Verdict(TEST_BROKEN, "also fails with the baseline version: b", 1)),
+        (ran("a", "b c"), [ran("c", "b")], Verdict(BROKEN, "passes with the baseline version: c", 1)),
     ],
 )
-def test_a_release_that_breaks_is_told_from_a_test_that_does(
-    tried: Outcomes, here: list[Outcomes], expected: Verdict
+def test_baseline_run_separates_a_broken_release_from_a_broken_test(
+    tried: Outcomes, baseline: list[Outcomes], expected: Verdict
 ) -> None:
-    assert judge(tried, answers(*here)) == expected
+    assert judge(tried, fake_runner(*baseline)) == expected
 
 
-def test_without_anything_to_compare_with_nobody_is_blamed() -> None:
-    assert judge(ran("a", "d/t.py::b"), None) == Verdict(UNDECIDED, "nothing here to compare with: t.py::b", 1)
+def test_failure_without_a_baseline_is_undecided() -> None:
+    assert judge(ran("a", "d/t.py::b"), None) == Verdict(UNDECIDED, "no other version to compare with: t.py::b", 1)
 
 
-def test_what_pytest_reports_is_read(tmp_path: Path) -> None:
-    """By pytest itself: it passes, fails, is skipped, fails before and after, in a class and with parameters."""
+def test_junit_report_of_a_real_pytest_run_is_parsed(tmp_path: Path) -> None:
+    """Covers passes, failures, skips, errors in setup and teardown, classes and parameters."""
     file = tmp_path / "test_sample.py"
     file.write_text(
         """
@@ -138,7 +139,7 @@ class TestInside:
     assert {name.partition("::")[2] for name in found.failed} == {"test_fails", "test_before", "test_after"}
 
 
-def test_a_test_is_named_as_pytest_takes_it() -> None:
+def test_test_names_in_a_report_become_pytest_node_ids() -> None:
     case = '<testcase classname="tests.system.test_a.TestB" name="test_c[d]" file="tests/system/test_a.py"/>'
     assert read(f"<x>{case}</x>").passed == {"tests/system/test_a.py::TestB::test_c[d]"}
 
@@ -149,7 +150,7 @@ def test_software_is_judged_by_its_own_tests() -> None:
     assert both.of(["b.py", "c.py"]) == ran("b.py::x", "b.py::y")
 
 
-def test_every_test_that_is_named_is_there() -> None:
+def test_every_test_that_a_suite_names_exists() -> None:
     for software in SOFTWARE.values():
         for test in software.tests:
             file, _colons, name = test.partition("::")
@@ -167,8 +168,8 @@ def program(directory: Path, name: str, script: str) -> None:
 
 
 @pytest.fixture
-def fake(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A PATH on which programs of a test come first: a Debian whose apt knows a mirror, and a root user."""
+def fake_bin(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A directory first on the PATH for fake programs. It also fakes a Debian system, its mirror and root."""
     directory = tmp_path / "fake"
     directory.mkdir()
     system = tmp_path / "os-release"
@@ -177,8 +178,8 @@ def fake(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     keyring = tmp_path / "keyring"
     keyring.touch()
     monkeypatch.setattr(root_folder, "KEYRING", keyring)
-    monkeypatch.setattr(root_folder, "_ALONE", ())
-    monkeypatch.setattr("os.geteuid", _nobody_but_root)
+    monkeypatch.setattr(root_folder, "_ISOLATED", ())
+    monkeypatch.setattr("os.geteuid", _root_uid)
     monkeypatch.setenv("PATH", f"{directory}:/usr/sbin:/usr/bin:/sbin:/bin")
     program(
         directory,
@@ -188,64 +189,64 @@ def fake(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return directory
 
 
-def _nobody_but_root() -> int:
+def _root_uid() -> int:
     return 0
 
 
-def test_the_mirror_is_the_one_that_apt_has(fake: Path) -> None:
+def test_mirror_is_taken_from_the_apt_configuration(fake_bin: Path) -> None:
     assert apt.debian_mirror() == MIRROR
 
 
-def test_another_system_leaves_the_mirror_to_debootstrap(fake: Path) -> None:
+def test_no_mirror_is_chosen_on_a_system_other_than_debian(fake_bin: Path) -> None:
     apt._SYSTEM.write_text("ID=ubuntu\nVERSION_CODENAME=bookworm\n")
     assert apt.debian_mirror() is None
 
 
 @pytest.mark.parametrize(
-    ("said", "told_as"),
+    ("output", "expected"),
     [
         (f"I: Retrieving\nE: Failed getting release file {MIRROR}/dists/trixie/Release", "Failed getting release file"),
         ("E: Release signed by unknown key (key id 0123)\n   more", "Release signed by unknown key (key id 0123)"),
-        ("", "it failed and said nothing"),
+        ("", "failed without output"),
     ],
 )
-def test_a_suite_that_cannot_be_made_is_not_tried(fake: Path, tmp_path: Path, said: str, told_as: str) -> None:
-    program(fake, "debootstrap", f"cat <<'END'\n{said}\nEND\nexit 1")
+def test_suite_whose_bootstrap_fails_is_not_tested(fake_bin: Path, tmp_path: Path, output: str, expected: str) -> None:
+    program(fake_bin, "debootstrap", f"cat <<'END'\n{output}\nEND\nexit 1")
     with pytest.raises(NotTried) as problem:
         RootFolder("trixie", tmp_path / "place").prepare()
-    assert str(problem.value).startswith(f"debootstrap: {told_as}")
-    assert "example.test" not in str(problem.value), "an address of this machine's"
+    assert str(problem.value).startswith(f"debootstrap: {expected}")
+    assert "example.test" not in str(problem.value), "the local mirror's address must not be recorded"
     assert not (tmp_path / "place" / "made.json").exists()
 
 
-def test_signatures_are_always_checked(fake: Path, tmp_path: Path) -> None:
-    program(fake, "debootstrap", 'echo "E: $*"; exit 1')
+def test_signatures_are_always_checked(fake_bin: Path, tmp_path: Path) -> None:
+    program(fake_bin, "debootstrap", 'echo "E: $*"; exit 1')
     with pytest.raises(NotTried, match="--force-check-gpg --keyring="):
         RootFolder("trixie", tmp_path / "place", expired=True).prepare()
     root_folder.KEYRING.unlink()
-    with pytest.raises(NotTried, match="packages are not taken unchecked"):
+    with pytest.raises(NotTried, match="keyring is missing"):
         RootFolder("trixie", tmp_path / "place", expired=True).prepare()
 
 
-def test_an_interrupted_build_is_thrown_away(fake: Path, tmp_path: Path) -> None:
+def test_chroot_of_an_interrupted_build_is_deleted(fake_bin: Path, tmp_path: Path) -> None:
     place = tmp_path / "place"
     (place / "root").mkdir(parents=True)
     (place / "root" / "left").touch()
-    program(fake, "debootstrap", f'[ ! -e {place}/root/left ] && echo "E: begun from nothing"; exit 1')
-    with pytest.raises(NotTried, match="begun from nothing"):
+    program(fake_bin, "debootstrap", f'[ ! -e {place}/root/left ] && echo "E: started clean"; exit 1')
+    with pytest.raises(NotTried, match="started clean"):
         RootFolder("trixie", place).prepare()
 
 
-def test_a_list_of_packages_that_is_out_of_date_is_told() -> None:
-    said = (
+def test_expired_package_list_is_reported_without_the_mirror_address() -> None:
+    output = (
         f"Hit:1 {MIRROR} forky InRelease\n"
         f"E: Release file for {MIRROR}/dists/forky/InRelease is expired (invalid since 25d 8h). Updates …\n"
     )
-    assert reason(said) == "Release file for the mirror is expired (invalid since 25d 8h). Updates …"
+    assert reason(output) == "Release file for the mirror is expired (invalid since 25d 8h). Updates …"
 
 
-class Place:
-    """In place of a root folder: it has one version of everything, or says why not."""
+class FakeInstaller:
+    """A fake installer that returns the same version, or the same error, for every server."""
 
     python, path = sys.executable, ""
 
@@ -256,49 +257,51 @@ class Place:
         return dict.fromkeys(series, self._answer)
 
 
-SUITE = Suite("trixie", "A suite", {"Redis": "8.0"})
+SUITE = Suite("trixie", "A suite", {"Serf": "0.10"})
 
 
 def rows(answer: str | NotTried) -> list[Row]:
-    return list(releases.try_all(SUITE, Place(answer)))
+    return list(releases.try_all(SUITE, FakeInstaller(answer)))
 
 
 def passes(tests: Iterable[str], _where: Where, _environment: object) -> Outcomes:
     return Outcomes(passed=frozenset(tests))
 
 
-def test_a_package_that_is_gone_is_not_tried() -> None:
-    gone = NotTried("apt-get: Unable to locate package redis-server")
-    assert rows(gone) == [Row("Redis", "8.0", Verdict(NOT_TRIED, str(gone)))]
+def test_missing_package_is_reported_as_not_tested() -> None:
+    gone = NotTried("apt-get: Unable to locate package serf")
+    assert rows(gone) == [Row("Serf", "0.10", Verdict(NOT_TRIED, str(gone)))]
 
 
-def test_a_package_of_another_series_is_tried_and_the_named_one_is_not(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unexpected_series_is_tested_and_the_expected_series_is_marked_not_tested(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(releases, "run", passes)
-    assert rows("8.0.2") == [Row("Redis", "8.0.2", Verdict(PASSED, passed=1))]
-    named, found = rows("8.2.1")
-    assert named == Row("Redis", "8.0", Verdict(NOT_TRIED, "the suite has 8.2.1 by now"))
-    assert found == Row("Redis", "8.2.1", Verdict(PASSED, passed=1))
+    assert rows("0.10.1") == [Row("Serf", "0.10.1", Verdict(PASSED, passed=1))]
+    named, found = rows("0.11.0")
+    assert named == Row("Serf", "0.10", Verdict(NOT_TRIED, "the suite now has 0.11.0"))
+    assert found == Row("Serf", "0.11.0", Verdict(PASSED, passed=1))
 
 
-def test_a_release_that_conda_lacks_is_not_tried(fake: Path) -> None:
-    program(fake, "micromamba", 'echo "error: nothing provides redis-server 0.1" >&2; exit 1')
-    assert "nothing provides redis-server" in str(Conda().install({"Redis": "0.1"})["Redis"])
+def test_version_missing_from_conda_is_reported_as_not_tested(fake_bin: Path) -> None:
+    program(fake_bin, "micromamba", 'echo "error: nothing provides serf 0.1" >&2; exit 1')
+    assert "nothing provides serf" in str(Conda().install({"Serf": "0.1"})["Serf"])
 
 
-# --- What is made of it ---
+# --- The results page ---
 
 
 @pytest.fixture
-def written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Where a run leaves its page and its findings."""
+def page_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Redirect a run's page to a temporary file, and keep the run from storing its results."""
     monkeypatch.setattr(releases, "PAGE", tmp_path / "versions.rst")
-    monkeypatch.setattr(releases, "load", _nothing)
-    monkeypatch.setattr(releases, "save", _nothing)
+    monkeypatch.setattr(releases, "load", _no_reports)
+    monkeypatch.setattr(releases, "save", _no_reports)
     monkeypatch.setattr(sys, "argv", ["releases", "trixie"])
     return tmp_path / "versions.rst"
 
 
-def _nothing(*_arguments: object) -> dict[str, Report]:
+def _no_reports(*_arguments: object) -> dict[str, Report]:
     return {}
 
 
@@ -313,48 +316,53 @@ def _nothing(*_arguments: object) -> dict[str, Report]:
         (Verdict(TEST_BROKEN, "a test"), "false", 1),
     ],
 )
-def test_how_a_run_ends(verdict: Verdict, ci: str, code: int, written: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_exit_code_depends_on_the_verdict_and_on_ci(
+    verdict: Verdict, ci: str, code: int, page_file: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def tried(_suite: Suite, _expired: bool) -> Report:
-        return Report("trixie", "2026-12-01", "2026-11-21", False, (Row("Redis", "8.0.2", verdict),))
+        return Report("trixie", "2026-12-01", "2026-11-21", False, (Row("Serf", "0.10.1", verdict),))
 
     monkeypatch.setattr(releases, "try_suite", tried)
     monkeypatch.setenv("CI", ci)
     assert releases.main() == code
-    assert told(verdict) in written.read_text()
+    assert format_verdict(verdict) in page_file.read_text()
 
 
-def test_a_page_says_passed_of_what_was_tried_and_nothing_else() -> None:
-    report = Report(
-        "trixie",
-        "2026-12-01",
-        "2026-11-21",
-        False,
-        (
-            Row("Redis", "8.0.2", Verdict(PASSED, passed=3)),
-            Row("etcd", "3.5", Verdict(NOT_TRIED, "the * mirror is off")),
-        ),
+def test_page_shows_passed_only_for_what_ran_with_its_date_and_commit() -> None:
+    rows = (
+        Row("Serf", "0.10.1", Verdict(PASSED, passed=3)),
+        Row("etcd", "3.5", Verdict(NOT_TRIED, "the * mirror is off")),
     )
-    shown = page({"trixie": report})
-    assert "Run on 2026-12-01. The archive is of 2026-11-21." in shown
-    redis, etcd = shown.split("   * - Redis\n")[1].split("   * - etcd\n")
-    assert redis.splitlines()[0].strip() == "- 8.0.2"
-    assert "passed (3 tests)" in redis
-    assert "not tried: the \\* mirror is off" in etcd
-    assert "passed (" not in etcd
-    assert shown.count("Not tried: nobody has run it yet.") == len(SUITES) - 1
+    shown = page({"trixie": Report("trixie", "2026-12-01 at 0123abcd", "2026-11-21", False, rows)})
+    assert "   Serf,0.10.1,Debian 13,passed (3 tests),2026-12-01 at 0123abcd\n" in shown
+    assert "   etcd,3.5,Debian 13,not tested: the \\* mirror is off,2026-12-01 at 0123abcd\n" in shown
+    assert "2026-11-21" in shown
+    assert "expired" not in shown
+    assert shown.count("passed (") == 1
+    without_report = [suite for name, suite in SUITES.items() if name != "trixie"]
+    assert shown.count("no recorded run") == sum(len(suite.series) for suite in without_report)
 
 
-def test_a_list_that_was_taken_though_its_time_was_over_is_told() -> None:
-    assert "its time was over" in page({"forky": Report("forky", "2026-12-01", "2026-10-30", True, ())})
+def test_page_shows_a_missing_commit_and_an_expired_package_list() -> None:
+    row = Row("Serf", "0.10.1", Verdict(PASSED, passed=3))
+    shown = page({"forky": Report("forky", "2026-12-01", "2026-10-30", True, (row,))})
+    assert "2026-12-01 (commit not recorded)" in shown
+    assert "expired" in shown
 
 
-def test_what_was_found_is_kept_for_the_next_run(tmp_path: Path) -> None:
-    row = Row("Redis", "8.0.2", Verdict(PASSED, passed=3))
+def test_run_records_its_commit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(releases, "try_all", lambda *_arguments: ())
+    head = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, check=True, capture_output=True, text=True).stdout
+    assert f" at {head[:8]}" in releases.try_suite(SUITES["rabbitmq-4.1"], False).date
+
+
+def test_reports_are_saved_and_loaded_unchanged(tmp_path: Path) -> None:
+    row = Row("Serf", "0.10.1", Verdict(PASSED, passed=3))
     found = {"trixie": Report("trixie", "2026-12-01", "2026-11-21", False, (row,))}
     save(found, tmp_path / "tried.json")
     assert load(tmp_path / "tried.json") == found
     assert load(tmp_path / "none.json") == {}
 
 
-def test_the_page_of_the_docs_is_what_the_last_run_found() -> None:
+def test_committed_page_matches_the_stored_results() -> None:
     assert PAGE.read_text() == page(load())

@@ -1,4 +1,4 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each file a piece of work: ``findings(quick)`` measures it, once and small where it is to be quick."""
+"""One benchmark per module. ``findings(quick)`` runs it; with ``quick`` it runs once, at a small size."""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Discover by DNS, from a real nameserver, beside ``dig +tcp`` of the same."""
+"""Benchmarks DNS discovery from a real nameserver against ``dig +tcp``."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def dig(server: Nameserver, rdtype: str, count: int) -> None:
 
 
 def findings(quick: bool) -> Iterator[Finding]:
-    """Ours without the start of Python, which a task of Ansible pays anyway."""
+    """Yield the results. Ours exclude Python's startup, which every Ansible task pays anyway."""
     with nameserver({}) as server:
         for rdtype, sizes in (("A", [50, 500]), ("SRV", [100, 1000])):
             for count in [10] if quick else sizes:

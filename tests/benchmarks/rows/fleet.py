@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbook ``converge`` over healthy topologies, beside the least that Ansible needs for the same hosts."""
+"""Benchmarks the playbook ``converge`` on healthy topologies against a trivial play on the same hosts."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.benchmarks.findings import Finding, in_turn
 from tests.harness.erlang.beam import beams, join
 
 _CONVERGE = "selfheal.cluster.converge"
-_DEBUG = "a play of one debug task"
+_DEBUG = "one debug task per topology"
 _TENTH = "a tenth of the topologies"
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Many topologies that one process watches in Kubernetes: how soon it heals one, and what it takes at rest."""
+"""Benchmarks one process that watches many topologies in Kubernetes: reaction time, memory and idle CPU."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.waiting import wait_until
 
 _MEMBERS = 5
-_LONG = 86400
-_LOOPS, _ANSIBLE = "the process of all loops", "the one that Ansible waits in"
+_ONE_DAY = 86400
+_LOOPS, _ANSIBLE = "the loop process", "the ansible-playbook process"
 
 
 def findings(quick: bool) -> Iterator[Finding]:
@@ -41,16 +41,16 @@ def findings(quick: bool) -> Iterator[Finding]:
             wait_until(lambda: api.watches > 0 and is_whole(nodes[:-1]), 120, "the first mesh")
             seconds = reactions(api, nodes, 1 if quick else 10)
             processes = {_LOOPS: running.worker, _ANSIBLE: running.process.pid}
-            shares = _shares(processes, 1 if quick else 60)
+            shares = _cpu_usage(processes, 1 if quick else 60)
             memory = {name: [memory_of(pid) / 1024] for name, pid in processes.items()}
     joins = {"first link": seconds["join: first link"], "all links": seconds["join: all links"]}
-    yield Finding("Watch a fleet: a newcomer", count, joins, at_most=0.05)
+    yield Finding("Watch a fleet: connect a new node", count, joins, at_most=0.05)
     yield Finding("Watch a fleet: memory", count, memory, unit="MB", at_most=250)
-    yield Finding("Watch a fleet: use of a core", count, shares, unit="‰", at_most=10)
+    yield Finding("Watch a fleet: idle CPU", count, shares, unit="‰", at_most=10)
 
 
 def _topology(api: KubeDouble, number: int, nodes: Sequence[Beam], port: int) -> dict[str, Any]:
-    """Of these nodes, else of simulated ones."""
+    """Add an EndpointSlice for ``nodes`` (or for simulated nodes if empty), and return its topology."""
     name = f"chat-{number}"
     own = range(number * _MEMBERS, (number + 1) * _MEMBERS)
     addresses = [node.address for node in nodes] or [address(member) for member in own]
@@ -60,19 +60,19 @@ def _topology(api: KubeDouble, number: int, nodes: Sequence[Beam], port: int) ->
         "config": {"namespace": api.namespace, "node_basename": BASENAME, "selector": f"app={name}", **api.auth},
         "driver_config": {"cookie": COOKIE, "port": nodes[0].port if nodes else port},
         "policy": {"confirmation_interval": 0},
-        "duration": _LONG,
-        "interval": _LONG,
+        "duration": _ONE_DAY,
+        "interval": _ONE_DAY,
         "watch": True,
     }
 
 
-def _shares(processes: dict[str, int], seconds: float) -> dict[str, list[float]]:
-    """Thousandths of one core that each of them uses."""
-    before = {name: _used(pid) for name, pid in processes.items()}
+def _cpu_usage(processes: dict[str, int], seconds: float) -> dict[str, list[float]]:
+    """Return each process's CPU use over ``seconds``, in thousandths of a core."""
+    before = {name: _cpu_seconds(pid) for name, pid in processes.items()}
     time.sleep(seconds)
-    return {name: [(_used(pid) - before[name]) / seconds * 1000] for name, pid in processes.items()}
+    return {name: [(_cpu_seconds(pid) - before[name]) / seconds * 1000] for name, pid in processes.items()}
 
 
-def _used(pid: int) -> float:
-    """Seconds of processors until now (proc_pid_stat(5))."""
+def _cpu_seconds(pid: int) -> float:
+    """Return the CPU seconds that a process has used so far (proc_pid_stat(5))."""
     return sum(map(int, stat_of(pid)[11:13])) / os.sysconf("SC_CLK_TCK")

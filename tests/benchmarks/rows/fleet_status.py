@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The processor time of ``status`` over topologies that each have a member to prune, beside a tenth of them."""
+"""Benchmarks how the CPU time of ``status`` scales with the number of topologies that have a member to prune."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def findings(quick: bool) -> Iterator[Finding]:
 
         pairs = [(seconds(count), seconds(count // 10)) for _run in range(1 if quick else 3)]
     ours, tenth = zip(*pairs)
-    yield Finding("Read a fleet with prunes: processor time", count, {"all": ours, _TENTH: tenth}, goals={_TENTH: 10})
+    yield Finding("Read a fleet with prunes: CPU time", count, {"all": ours, _TENTH: tenth}, goals={_TENTH: 10})
 
 
 def _processor_time() -> float:

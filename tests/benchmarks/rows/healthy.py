@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A ``membership`` run that finds nothing to do, from the start of ansible-playbook to its end, beside one ``ping``."""
+"""Benchmarks a playbook with one ``membership`` task on a healthy cluster against a playbook with one ``ping``."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from tests.benchmarks.findings import Finding, in_turn
 from tests.harness.ansible.command import PACKED
 from tests.harness.erlang.beam import beams, join
 
-_WORK = "Find nothing to do"
+_WORK = "Converge a healthy cluster"
 _AS_A_MODULE = f"{_WORK}, as a module"
-"""In a process of its own, as with ``become`` or on another host."""
+"""The variant that runs as a separate module process, as with ``become`` or on another host."""
 _KEYWORDS: dict[str, Mapping[str, Any]] = {_WORK: {}, _AS_A_MODULE: PACKED}
 _GOALS = {(_WORK, 10): None, (_AS_A_MODULE, 20): None, (_WORK, 50): 1.3, (_WORK, 200): 2.0}
 
@@ -36,11 +36,11 @@ def findings(quick: bool) -> Iterator[Finding]:
                 "failed_when": "result is changed or not result.converged",
             }
             ping = {"ansible.builtin.ping": {}, "failed_when": "result is changed or not result.ping"}
-            of_both = {"register": "result", **_KEYWORDS[work]}
+            shared_keywords = {"register": "result", **_KEYWORDS[work]}
             inventory = commands.inventory("one")
             plays = {
-                "membership": commands.playbook("ours", {**task, **of_both}),
-                "ping": commands.playbook("ping", {**ping, **of_both}),
+                "membership": commands.playbook("ours", {**task, **shared_keywords}),
+                "ping": commands.playbook("ping", {**ping, **shared_keywords}),
             }
             rivals = {
                 name: partial(commands.run, "ansible-playbook", "-i", inventory, play) for name, play in plays.items()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An inventory of nodes that are discovered, beside the same hosts, with the same variables, in a static YAML file."""
+"""Benchmarks an inventory of discovered nodes against a static YAML file with the same hosts and variables."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Isolated nodes become a mesh, to the moment every view is full, beside a hub's own ``lists:foreach`` in a BEAM."""
+"""Benchmarks connecting isolated nodes into a full mesh against ``lists:foreach`` on one of the nodes."""
 
 from __future__ import annotations
 
@@ -22,27 +22,27 @@ _CLOCK = """register(clock, spawn(fun() -> net_kernel:monitor_nodes(true), (fun 
     end end)(0) end))"""
 _TAKE = "clock ! {take, self()}, receive {clock, Last} -> {length(nodes()), Last} end"
 _ISOLATE = "[erlang:disconnect_node(N) || N <- nodes()]"
-_SOON = 300
+_TIMEOUT = 300
 MODES: dict[str, dict[str, Any]] = {"default": {}, "connect_all=false": {"connect_all": False}}
 
 
-def collection(nodes: Sequence[Beam]) -> None:
+def connect_with_collection(nodes: Sequence[Beam]) -> None:
     result = heal(nodes, driver_config={"timeout": 60})
     assert not result["unreachable_nodes"], result["unreachable_nodes"]
 
 
-def hub(nodes: Sequence[Beam]) -> None:
-    """Where connecting to one does not connect to its peers, each member has to connect to all."""
+def connect_from_hub(nodes: Sequence[Beam]) -> None:
+    """Connect all nodes from the first node. With ``connect_all`` off, make every node connect to all others."""
     everyone = ", ".join(f"'{node.name}'" for node in nodes)
-    to_all = "lists:foreach(fun net_kernel:connect_node/1, Everyone)"
+    connect_all = "lists:foreach(fun net_kernel:connect_node/1, Everyone)"
     if not nodes[0].synchronises:
-        of_each = "[fun net_kernel:connect_node/1, Everyone]"
-        to_all = f"lists:foreach(fun(N) -> erpc:cast(N, lists, foreach, {of_each}) end, Everyone)"
-    nodes[0].eval(f"Everyone = [{everyone}], {to_all}", _SOON)
+        arguments = "[fun net_kernel:connect_node/1, Everyone]"
+        connect_all = f"lists:foreach(fun(N) -> erpc:cast(N, lists, foreach, {arguments}) end, Everyone)"
+    nodes[0].eval(f"Everyone = [{everyone}], {connect_all}", _TIMEOUT)
 
 
-def seconds_of(way: Callable[[Sequence[Beam]], None], nodes: Sequence[Beam]) -> float:
-    """On the members' own clocks, which are this one's, to the last link that came up."""
+def time_full_mesh(way: Callable[[Sequence[Beam]], None], nodes: Sequence[Beam]) -> float:
+    """Isolate the nodes, connect them with ``way``, and return the seconds until the last link was up."""
     isolate(nodes)
     start = time.time()
     way(nodes)
@@ -57,7 +57,7 @@ def seconds_of(way: Callable[[Sequence[Beam]], None], nodes: Sequence[Beam]) -> 
                 last[node.name] = int(microseconds) / 1e6
         return True
 
-    wait_until(full, _SOON, "the mesh")
+    wait_until(full, _TIMEOUT, "the mesh")
     return max(last.values()) - start
 
 
@@ -68,11 +68,11 @@ def isolate(nodes: Sequence[Beam]) -> None:
             node.eval(_ISOLATE)
         return not linked
 
-    wait_until(alone, _SOON, "isolated nodes")
+    wait_until(alone, _TIMEOUT, "isolated nodes")
 
 
 def findings(quick: bool) -> Iterator[Finding]:
-    ways = {"membership": collection, "a hub's lists:foreach": hub}
+    ways = {"membership": connect_with_collection, "lists:foreach on one node": connect_from_hub}
     for mode, options in MODES.items():
         for count in [5] if quick else [10, 50, 200]:
             with beams(count, **options) as nodes:
@@ -81,6 +81,6 @@ def findings(quick: bool) -> Iterator[Finding]:
                 values: dict[str, list[float]] = {name: [] for name in ways}
                 for _run in range(1 if quick else 5 if count < 200 else 3):
                     for name, way in ways.items():
-                        values[name].append(seconds_of(way, nodes))
-            goals = {} if count < 50 else {"a hub's lists:foreach": 1.2}
-            yield Finding(f"A mesh out of isolated nodes, {mode}", count, values, goals=goals)
+                        values[name].append(time_full_mesh(way, nodes))
+            goals = {} if count < 50 else {"lists:foreach on one node": 1.2}
+            yield Finding(f"Connect isolated nodes, {mode}", count, values, goals=goals)

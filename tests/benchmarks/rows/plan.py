@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The planner alone, on the views of clusters that nobody can run on one machine."""
+"""Benchmarks the planner alone, on generated views of clusters that are too large for one machine."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def _names(count: int) -> list[str]:
 
 
 def _mesh(names: Sequence[str]) -> dict[str, View]:
-    """As the driver makes them: for each view a set of its own, that of the synchronised peers being the same one."""
+    """Build the views of a full mesh as the driver does: one set per view, shared by peers and synchronised peers."""
     everyone = frozenset(names)
     sets = {name: everyone - {name} for name in names}
     return {name: View(name, peers, peers) for name, peers in sets.items()}
@@ -48,7 +48,7 @@ def isolated(count: int) -> tuple[list[str], dict[str, View]]:
 
 
 def strays(count: int) -> tuple[list[str], dict[str, View]]:
-    """A tenth of the members is to be pruned."""
+    """Return a mesh in which a tenth of the members are undesired."""
     return _names(count)[: -count // _TENTH], _mesh(_names(count))
 
 
@@ -56,14 +56,14 @@ CASES: dict[str, Callable[[int], tuple[list[str], dict[str, View]]]] = {
     "a healthy mesh": healthy,
     "two islands": islands,
     "isolated nodes": isolated,
-    "a tenth to be pruned": strays,
+    "a tenth to prune": strays,
 }
 
 
 def measured(case: str, count: int) -> tuple[float, float, float]:
-    """Seconds, MB of the views, and MB that planning took on top of that at its peak."""
+    """Return the planning time in seconds, the size of the views in MB, and the planner's extra peak memory in MB."""
     seconds = _planned(case, count)[0]
-    tracemalloc.start()  # which makes everything slower
+    tracemalloc.start()  # tracing slows everything, so the time was taken first
     return (seconds, *_planned(case, count)[1:])
 
 

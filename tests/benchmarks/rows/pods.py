@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Discover the pods of one namespace, beside a raw GET and json.loads of the same pages, and beside k8s_info."""
+"""Benchmarks pod discovery in one namespace against a raw GET with json.loads, and against k8s_info."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ WAYS = {"strategy kubernetes": ours, _RAW: raw}
 
 
 def peak_of(way: str, auth: Mapping[str, Any], lookup: str) -> float:
-    """MB of a process of its own that does it once, and has imported nothing that it does not use."""
+    """Return the peak memory in MB of a process with minimal imports that runs one discovery."""
     if way == _RAW:
         program, arguments = "raw_get", [dict(auth), path_of(LOOKUPS[lookup])]
     else:
@@ -52,13 +52,13 @@ def peak_of(way: str, auth: Mapping[str, Any], lookup: str) -> float:
 
 @contextmanager
 def _cluster(count: int, server: Api) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    """The namespace of as many pods, and what leads there: the cluster of TEST_KUBECONFIG, else this server."""
+    """Yield the namespace and connection options for ``count`` pods: in TEST_KUBECONFIG's cluster, or the stub."""
     if "TEST_KUBECONFIG" not in os.environ:
         yield NAMESPACE, server.auth
         return
     with any_kube_api() as cluster:
         for pod in pods(count):
-            # These are the server's to write, or would have it take the pod for an orphan.
+            # The server writes these fields itself, or they would make it delete the pod as an orphan.
             for part, key in (("metadata", "managedFields"), ("metadata", "ownerReferences"), ("spec", "nodeName")):
                 del pod[part][key]
             pod["metadata"]["namespace"] = cluster.namespace
@@ -75,8 +75,8 @@ def findings(quick: bool) -> Iterator[Finding]:
             for lookup in LOOKUPS:
                 ways = {name: partial(way, server.auth, lookup, count) for name, way in WAYS.items()}
                 goals = {_RAW: 1.5} if largest else {}
-                of_time = goals if lookup == "pods" else {}
-                yield Finding(f"Discover {lookup}", count, in_turn(ways, runs), goals=of_time)
+                time_goals = goals if lookup == "pods" else {}
+                yield Finding(f"Discover {lookup}", count, in_turn(ways, runs), goals=time_goals)
                 memory = {name: [peak_of(name, server.auth, lookup) for _run in range(min(runs, 3))] for name in WAYS}
                 yield Finding(f"Discover {lookup}: peak memory", count, memory, unit="MB", goals=goals)
             commands = Commands(Path(home))

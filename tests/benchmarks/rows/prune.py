@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One live member of many is pruned, while the others record each link that they lose."""
+"""Benchmarks pruning one live member, and counts the links that the other members lose."""
 
 from __future__ import annotations
 
@@ -33,5 +33,5 @@ def findings(quick: bool) -> Iterator[Finding]:
                 wait_whole(nodes)
         yield Finding("Prune one live member", count, {_OURS: seconds})
         yield Finding(
-            "Prune one live member: links that the others lost", count, {_OURS: downs}, unit="links", at_most=0
+            "Prune one live member: links lost by other members", count, {_OURS: downs}, unit="links", at_most=0
         )

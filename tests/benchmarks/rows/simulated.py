@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""More members than one machine has room for, simulated: reading their views and planning, from end to end."""
+"""Benchmarks reading and planning a large cluster of simulated members, end to end."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from tests.harness.erlang.simulated import address, simulated
 
 
 def _connect(port: int, count: int) -> None:
-    """To each of them, 64 at once."""
+    """Open a TCP connection to each member, 64 at a time."""
     asyncio.run(_connected(port, count))
 
 
 async def _connected(port: int, count: int) -> None:
-    places = asyncio.Semaphore(64)
+    slots = asyncio.Semaphore(64)
 
     async def one(number: int) -> None:
-        async with places:
+        async with slots:
             _reader, writer = await asyncio.open_connection(address(number), port)
             writer.close()
 
@@ -33,7 +33,7 @@ async def _connected(port: int, count: int) -> None:
 
 
 def _peak(port: int, count: int) -> float:
-    """MB of a process that does it once."""
+    """Return the peak memory in MB of a process that reads and plans the cluster once."""
     command = [sys.executable, "-m", "tests.benchmarks.read_members", str(port), str(count)]
     return int(subprocess.run(command, capture_output=True, text=True, check=True).stdout) / 1024
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the start takes: a look at one topology, and an inventory of many that asks nobody."""
+"""Benchmarks startup costs: ``status`` on one topology, and an inventory of many topologies without discovery."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.harness.erlang.beam import beams, join
 _SAME = "the same hosts in static YAML"
 _PLAIN = "as many hosts without a variable"
 _BY_NAME = "selfheal.cluster.nodes alone"
-"""Else Ansible's plugin ``auto`` parses the whole file first, to find the name of ours."""
+"""The variant with only our inventory plugin enabled. Otherwise ``auto`` parses the file to find the plugin name."""
 _FLOOR = "a plugin that reads nothing"
 _READS_NOTHING = """from ansible.plugins.inventory import BaseInventoryPlugin
 
@@ -65,7 +65,7 @@ def findings(quick: bool) -> Iterator[Finding]:
 
 
 def _floor(commands: Commands, ours: Path, count: int) -> Callable[[], str]:
-    """What Ansible takes for the same file by default, whatever its plugin does."""
+    """Return a baseline that loads the same file with an inventory plugin that does no work."""
     commands.write("nothing.py", _READS_NOTHING.format(count=count))
     file = commands.write("nothing.yml", ours.read_text().replace("selfheal.cluster.nodes", "nothing"))
     settings = {"ANSIBLE_INVENTORY_PLUGINS": str(commands.home), "ANSIBLE_INVENTORY_UNPARSED_FAILED": "true"}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reading the views of real members, beside what no client can do without: asking epmd and connecting."""
+"""Benchmarks reading the views of real members against the minimum: an epmd lookup and a TCP connect each."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ from tests.harness.erlang.clusters import topology
 from tests.harness.waiting import wait_until
 
 _ERL_CALLS = 16
-PATIENT = 60
-"""Seconds, since nodes that have just begun load code for the first who asks."""
+DRIVER_TIMEOUT = 60
+"""The driver's timeout in seconds. It is long because a new node loads code on its first query."""
 _MULTICALL = """
 Found = erpc:multicall([{names}], erlang, nodes, []),
 {count} = length([Views || {{ok, Views}} <- Found]),
@@ -37,7 +37,7 @@ halt().
 
 @contextmanager
 def members(count: int) -> Iterator[tuple[list[Beam], int, Path]]:
-    """One mesh of nodes that are registered with one epmd, its port, and a home with their cookie."""
+    """Start a mesh whose nodes share one epmd. Yield the nodes, the epmd port, and a home with their cookie."""
     with ExitStack() as stack:
         epmd_port = stack.enter_context(epmd())
         home = Path(stack.enter_context(TemporaryDirectory()))
@@ -58,12 +58,12 @@ def quoted(nodes: Sequence[Beam]) -> str:
     return ",".join(f"'{node.name}'" for node in nodes)
 
 
-async def bare(alive: Sequence[str], epmd_port: int) -> None:
-    """Ask epmd for each port and connect to it, 64 at once."""
-    places = asyncio.Semaphore(64)
+async def connect_only(alive: Sequence[str], epmd_port: int) -> None:
+    """Look up each node's port in epmd and open a TCP connection to it, 64 at a time."""
+    slots = asyncio.Semaphore(64)
 
     async def one(name: str) -> None:
-        async with places:
+        async with slots:
             reader, writer = await asyncio.open_connection("127.0.0.1", epmd_port)
             request = b"z" + name.encode()
             writer.write(len(request).to_bytes(2, "big") + request)
@@ -76,7 +76,7 @@ async def bare(alive: Sequence[str], epmd_port: int) -> None:
 
 
 async def observed(names: Sequence[str], epmd_port: int) -> Observation:
-    driver = ErlangDriver(topology(names, None, driver_config={"epmd_port": epmd_port, "timeout": PATIENT}))
+    driver = ErlangDriver(topology(names, None, driver_config={"epmd_port": epmd_port, "timeout": DRIVER_TIMEOUT}))
     try:
         return await driver.observe([Node(name) for name in names], lambda name: True)
     finally:
@@ -89,8 +89,8 @@ async def read(names: Sequence[str], epmd_port: int) -> None:
     assert len(views) == len(names)
 
 
-def wait_awake(names: Sequence[str], epmd_port: int) -> None:
-    """Fresh members load code for the first who asks; on a busy machine some give the handshake up before."""
+def wait_until_responsive(names: Sequence[str], epmd_port: int) -> None:
+    """Wait until all members respond. On a busy machine, a new node may time out while it loads code."""
     wait_until(lambda: not asyncio.run(observed(names, epmd_port)).unreachable, 240, "every member to answer")
 
 
@@ -105,8 +105,8 @@ def erl_calls(nodes: Sequence[Beam], environment: dict[str, str]) -> None:
 
 
 def multicall(nodes: Sequence[Beam], environment: dict[str, str]) -> None:
-    asked = _MULTICALL.format(names=quoted(nodes), count=len(nodes))
-    command = ["erl", "-hidden", "-name", "reader@127.0.0.1", "-noshell", "-eval", " ".join(asked.split())]
+    expression = _MULTICALL.format(names=quoted(nodes), count=len(nodes))
+    command = ["erl", "-hidden", "-name", "reader@127.0.0.1", "-noshell", "-eval", " ".join(expression.split())]
     subprocess.run(command, env=environment, check=True, stdin=subprocess.DEVNULL)
 
 
@@ -114,13 +114,13 @@ def findings(quick: bool) -> Iterator[Finding]:
     for count in [10] if quick else [10, 50, 200]:
         with members(count) as (nodes, epmd_port, home):
             names = [node.name for node in nodes]
-            wait_awake(names, epmd_port)
+            wait_until_responsive(names, epmd_port)
             if not quick:
                 wait_calm()
             environment = {**os.environ, "HOME": str(home), "ERL_EPMD_PORT": str(epmd_port)}
             rivals = {
                 "driver erlang": partial(_run, read, names, epmd_port),
-                "epmd + TCP connect": partial(_run, bare, [name.split("@")[0] for name in names], epmd_port),
+                "epmd + TCP connect": partial(_run, connect_only, [name.split("@")[0] for name in names], epmd_port),
                 "erl_call, 16 at once": partial(erl_calls, nodes, environment),
                 "hidden BEAM, erpc:multicall": partial(multicall, nodes, environment),
             }

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The views of all members by way of Ansible: one task of ours, beside erl_call on each member as a host."""
+"""Benchmarks reading all views with one ``membership_info`` task against one ``erl_call`` task per member."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ from functools import partial
 
 from tests.benchmarks.commands import Commands, static
 from tests.benchmarks.findings import Finding, in_turn
-from tests.benchmarks.rows.views import PATIENT, members
+from tests.benchmarks.rows.views import DRIVER_TIMEOUT, members
 
 _FORKS = 50
 
 
 def findings(quick: bool) -> Iterator[Finding]:
-    """The rival's hosts are all this one, without ssh, which makes it faster than it would be."""
+    """Yield the results. The baseline's hosts are local, so it is faster than it would be over SSH."""
     for count in [5] if quick else [10, 50]:
         with members(count) as (nodes, epmd_port, home):
             commands = Commands(home)
             ours = {
                 "selfheal.cluster.membership_info": {
                     "topology": "chat",
-                    **static(nodes, epmd_port=epmd_port, timeout=PATIENT),
+                    **static(nodes, epmd_port=epmd_port, timeout=DRIVER_TIMEOUT),
                 },
                 "register": "found",
                 "failed_when": f"found.views | length != {count}",
@@ -40,9 +40,9 @@ def findings(quick: bool) -> Iterator[Finding]:
             our_play, their_play = commands.playbook("ours", ours), commands.playbook("theirs", theirs)
             rivals = {
                 "membership_info": partial(commands.run, "ansible-playbook", "-i", one, our_play),
-                "erl_call on each member as a host": partial(
+                "one erl_call task per member": partial(
                     commands.run, "ansible-playbook", "-i", each, "--forks", str(_FORKS), their_play
                 ),
             }
-            goals = {"erl_call on each member as a host": 0.1} if count == 50 else {}
+            goals = {"one erl_call task per member": 0.1} if count == 50 else {}
             yield Finding("Read the views through Ansible", count, in_turn(rivals, 1 if quick else 5), goals=goals)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What has no driver yet, and Erlang itself: it starts, answers, and is what the package says."""
+"""Smoke tests: each server starts and reports the version of the package under test."""
 
 from __future__ import annotations
 
@@ -17,21 +17,20 @@ from tests.harness.erlang.beam import beams, is_whole
 from tests.harness.erlang.clusters import heal
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.waiting import wait_until
-from tests.releases.conda import version_of
 from tests.releases.root_folder import upstream
 
 
 def installed(package: str) -> str:
-    """Its version, as the package that a program on PATH comes from says."""
-    asked = ["dpkg", "--status", package]
-    lines = subprocess.run(asked, check=True, capture_output=True, text=True).stdout.splitlines()
+    """Return the upstream version of an installed Debian package."""
+    command = ["dpkg", "--status", package]
+    lines = subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
     (version,) = (line.removeprefix("Version: ") for line in lines if line.startswith("Version: "))
     return upstream(version)
 
 
 @contextmanager
 def server(command: Sequence[str], address: str, port: int) -> Iterator[None]:
-    """A server of one process, from the time it listens; it is ended at the end."""
+    """Start a server, wait until it listens, and kill it on exit."""
     process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL)
 
     def listens() -> bool:
@@ -47,14 +46,14 @@ def server(command: Sequence[str], address: str, port: int) -> Iterator[None]:
         process.wait()
 
 
-def test_otp() -> None:
+def test_otp_version_matches_its_package_and_nodes_connect() -> None:
     with beams(2) as nodes:
         release = nodes[0].eval("{text, erlang:system_info(otp_release)}")
         assert installed("erlang-base").split(".")[0] == release
         assert heal(nodes)["converged"]
 
 
-def test_etcd(tmp_path: Path) -> None:
+def test_etcd_version_matches_its_package(tmp_path: Path) -> None:
     (address,) = loopback_addresses(1)
     port = free_port(address)
     client, peer = f"http://{address}:{port}", f"http://{address}:{free_port(address)}"
@@ -63,45 +62,21 @@ def test_etcd(tmp_path: Path) -> None:
     command += ["--initial-advertise-peer-urls", peer, "--initial-cluster", f"one={peer}"]
     with server(command, address, port):
         request = urllib.request.Request(f"{client}/v3/maintenance/status", b"{}", method="POST")
-        wait_until(lambda: "leader" in _answer(request), 60, "a leader")
-        assert _answer(request)["version"] == installed("etcd-server")
+        wait_until(lambda: "leader" in _get_json(request), 60, "a leader")
+        assert _get_json(request)["version"] == installed("etcd-server")
 
 
-def _answer(request: urllib.request.Request) -> dict[str, object]:
+def _get_json(request: urllib.request.Request) -> dict[str, object]:
     with urllib.request.urlopen(request, timeout=30) as response:
         answer: dict[str, object] = json.load(response)
     return answer
 
 
-def test_valkey(tmp_path: Path) -> None:
-    assert _info("valkey-server", tmp_path)["valkey_version"] == version_of("valkey-server")
-
-
-def test_redis(tmp_path: Path) -> None:
-    assert _info("redis-server", tmp_path)["redis_version"] == version_of("redis-server")
-
-
-def _info(program: str, directory: Path) -> dict[str, str]:
-    """What INFO says, in a connection that a client of no library makes."""
-    (address,) = loopback_addresses(1)
-    port = free_port(address)
-    command = [program, "--bind", address, "--port", str(port), "--dir", str(directory), "--save", ""]
-    with server(command, address, port):
-        lines = _asked(address, port, b"INFO server\r\n").splitlines()
-    return dict(line.split(":", 1) for line in lines if ":" in line)
-
-
-def _asked(address: str, port: int, command: bytes) -> str:
-    with socket.create_connection((address, port), timeout=30) as connection, connection.makefile("rb") as answers:
-        connection.sendall(command)
-        return answers.read(int(answers.readline()[1:])).decode()
-
-
-def test_elixir() -> None:
+def test_elixir_version_matches_its_package_and_nodes_connect() -> None:
     assert _elixir_version() == installed("elixir")
     libraries = subprocess.run(["dpkg", "-L", "elixir"], check=True, capture_output=True, text=True).stdout
     (application,) = (line for line in libraries.splitlines() if line.endswith("/elixir/ebin/elixir.app"))
-    # Elixir has its input come as binaries, and the nodes of the tests are told what to do in lists.
+    # Elixir switches stdin to binaries, but the harness's control loop reads lists.
     start = "begin {ok, _} = application:ensure_all_started(elixir), io:setopts([{binary, false}]) end"
     with beams(3, arguments=["-pa", str(Path(application).parent)]) as nodes:
         assert all(node.eval(start) == "ok" for node in nodes)
@@ -111,6 +86,6 @@ def test_elixir() -> None:
 
 
 def _elixir_version() -> str:
-    said = subprocess.run(["elixir", "--version"], check=True, capture_output=True, text=True).stdout
-    (line,) = (line for line in said.splitlines() if line.startswith("Elixir "))
+    output = subprocess.run(["elixir", "--version"], check=True, capture_output=True, text=True).stdout
+    (line,) = (line for line in output.splitlines() if line.startswith("Elixir "))
     return line.split()[1]
