@@ -6,9 +6,9 @@
 .PHONY: help demo test test-all long khepri ansible kubernetes extended faults soak systemd releases bench fuzz molecule integration gates \
 	build docs lint unit system setup constraints clean
 
-# The tests of a file share its servers. They wait more than they work, so there are three workers for each core.
-SIDE_BY_SIDE = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reorder
-# The slowest files come first, so that all workers end together.
+# Tests in one file share their servers. They mostly wait, so three workers run per core.
+PARALLEL = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reorder
+# The slowest files start first, so that all workers finish at about the same time.
 RABBITMQ = tests/system/test_rabbitmq.py tests/system/test_rabbitmq_doubt.py
 SLOWEST = $(RABBITMQ) tests/faults/test_members.py tests/system/test_schedule_awx.py tests/system/test_role_tasks.py
 SYSTEM = $(SLOWEST) $(filter-out $(SLOWEST),$(wildcard tests/faults/test_*.py tests/system/test_*.py tests/system/[a-z]*/))
@@ -16,20 +16,20 @@ MAIN = not long and not extended and not booted
 OLDEST = 2.19
 NEWEST = 2.22
 
-help: ## This list
+help: ## List the targets
 	@sed -n 's/^\([a-z-]*\): ## /  make \1\t/p' $(firstword $(MAKEFILE_LIST)) | expand -t 20
 
-demo: ## Watch a split cluster of real Erlang nodes being healed, in under a minute
+demo: ## Heal a split cluster of real Erlang nodes, in under a minute
 	@scripts/setup demo
 	@scripts/demo
 
-test: ## Lint, types, unit tests, and the main path of every driver and strategy on real servers
+test: ## Run lint, type checks, unit tests, and the main path of every driver and strategy on real servers
 	@scripts/setup test
 	@{ .venv/nox/bin/nox -s lint && scripts/test-kubernetes-main; } >.build/lint.log 2>&1 </dev/null & \
-	CORES=$${CORES:-newest} scripts/test -m "$(MAIN)" --hypothesis-profile=brief $(SIDE_BY_SIDE) tests/system tests/fuzz tests/unit; tested=$$?; \
+	CORES=$${CORES:-newest} scripts/test -m "$(MAIN)" --hypothesis-profile=brief $(PARALLEL) tests/system tests/fuzz tests/unit; tested=$$?; \
 	wait $$!; linted=$$?; cat .build/lint.log; exit $$((tested | linted))
 
-test-all: ## All that .ci/run leaves out, as root: the oldest ansible-core in full, other releases, booted systemd, long fuzzing
+test-all: ## Run what .ci/run omits (as root): the oldest ansible-core, other server versions, systemd, long fuzzing
 	@failed=; run() { env "$$@" || failed="$$failed; $$*"; }; \
 	run CORES=$(OLDEST) $(MAKE) test; \
 	run CORES=$(OLDEST) $(MAKE) long; \
@@ -41,95 +41,95 @@ test-all: ## All that .ci/run leaves out, as root: the oldest ansible-core in fu
 	run $(MAKE) releases; \
 	run $(MAKE) systemd; \
 	run CORES=$(NEWEST) $(MAKE) fuzz; \
-	[ -z "$$failed" ] || { echo "These failed$$failed" >&2; exit 1; }
+	[ -z "$$failed" ] || { echo "Failed targets: $${failed#; }" >&2; exit 1; }
 
-long: ## The system tests beyond the main paths, and the faults: all in which a member or data is at stake
+long: ## Run the remaining system and fault tests that guard against losing a member or data
 	@scripts/setup test
-	@CORES=$${CORES:-newest} scripts/test -m "(long or faults) and not extended" $(SIDE_BY_SIDE) $(SYSTEM)
+	@CORES=$${CORES:-newest} scripts/test -m "(long or faults) and not extended" $(PARALLEL) $(SYSTEM)
 
-khepri: ## The tests of the driver rabbitmq with RabbitMQ 4.2 from conda-forge, which keeps its members in Khepri
+khepri: ## Test the rabbitmq driver with RabbitMQ 4.2 (from conda-forge) and its Khepri metadata store
 	@scripts/setup test
 	@TEST_KHEPRI=1 CORES=$${CORES:-newest} scripts/with-conda rabbitmq-server=4.2 scripts/test --numprocesses 3 --dist loadfile --no-loadscope-reorder \
 		$(RABBITMQ) tests/system/test_rabbitmq_disks.py tests/system/test_member_tables.py tests/faults/test_rabbitmq.py
 
-ansible: ## The main paths that touch Ansible, with each ansible-core
+ansible: ## Run the main system tests that use Ansible, with each ansible-core
 	@scripts/setup test
-	@scripts/test -m "$(MAIN) and not core" $(SIDE_BY_SIDE) tests/system
+	@scripts/test -m "$(MAIN) and not core" $(PARALLEL) tests/system
 
-kubernetes: ## The strategy kubernetes, the inventory and the role schedule with a real API server, or in the cluster of TEST_KUBECONFIG
+kubernetes: ## Run the Kubernetes tests against a real API server, or against the cluster in TEST_KUBECONFIG
 	@scripts/setup test
 	@scripts/with-kubernetes scripts/test -m "$${MARKS-not extended}" --numprocesses $$(nproc) tests/system/kubernetes_credentials \
 		tests/system/test_kubernetes*.py tests/system/test_inventory_cache.py tests/system/test_schedule_kubernetes*.py
 
-extended: ## Slow tests in which no member is at stake: whole lives of schedules, the Elixir guide, each benchmark once
+extended: ## Run the slow, low-risk tests: schedule lifecycles, the Elixir guide, and each benchmark once
 	@scripts/setup test
 	@scripts/test -m extended --numprocesses $$(nproc) tests/system
 
-faults: ## Break sources, members and controllers, and count the healthy links that are lost: none
+faults: ## Inject faults into sources, members and controllers, and check that no healthy link is lost
 	@scripts/setup test
-	@CORES=$${CORES:-newest} scripts/test $(SIDE_BY_SIDE) tests/faults
+	@CORES=$${CORES:-newest} scripts/test $(PARALLEL) tests/faults
 
 soak: ## Random faults on real etcd and RabbitMQ clusters; SYSTEMS, SEEDS (1 to 8) and STEPS (25 for each seed) choose them
 	@scripts/setup test
 	@scripts/soak $${SYSTEMS:-etcd rabbitmq} --seeds $${SEEDS:-$$(seq 8)} --steps $${STEPS:-25} --jobs $$(nproc)
 
-systemd: ## The role schedule on a Debian that is booted in a container, as root
+systemd: ## Test the schedule role in a container that boots systemd (as root)
 	@scripts/setup test
 	@command -v debootstrap >/dev/null && command -v systemd-nspawn >/dev/null || scripts/install-packages debootstrap systemd-container
 	@scripts/test -m booted tests/system/test_schedule_booted.py
 
-releases: ## The tests of each server with other releases, from conda-forge and, as root, Debian 13; SUITES names some
+releases: ## Test other server versions from conda-forge and (as root) Debian 13; SUITES selects suites
 	@scripts/setup test
 	@scripts/releases $(SUITES)
 
-bench: ## What it costs beside what else there is; makes the table of the docs, in an hour of a quiet machine
+bench: ## Run the benchmarks and update the docs (an hour, on an idle machine); BENCHMARKS selects some
 	@scripts/setup test
-	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks; missed=$$?; \
+	@PYTHONPATH=.:.build/collections .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks $(BENCHMARKS); missed=$$?; \
 	PYTHONPATH=. .venv/ansible-$(NEWEST)/bin/python -m tests.benchmarks.page && exit $$missed
 
-fuzz: ## Every decoder at length, FUZZ_EXAMPLES inputs each (10000)
+fuzz: ## Fuzz each decoder with FUZZ_EXAMPLES inputs (default 10000)
 	@scripts/setup test
 	@FUZZ_EXAMPLES=$${FUZZ_EXAMPLES:-10000} scripts/test --timeout 0 --numprocesses $$(nproc) tests/fuzz
 
-molecule: ## Each role on real nodes, from nothing to healed and back to nothing
+molecule: ## Test each role on real nodes with Molecule
 	@scripts/setup test
 	@.venv/nox/bin/nox -s $$(printf 'molecule-%s ' $${CORES:-$(OLDEST) $(NEWEST)})
 
-integration: ## Modules and plugins on real nodes, by ansible-test
+integration: ## Test modules and plugins on real nodes with ansible-test
 	@scripts/setup test
 	@.venv/nox/bin/nox -s $$(printf 'integration-%s ' $${CORES:-$(OLDEST) $(NEWEST)})
 
-docs: ## The docsite, in .build/docs
+docs: ## Build the documentation in .build/docs
 	@scripts/setup test
 	@.venv/nox/bin/nox -s docs
 
-gates: ## Every other check of the field: ansible-test, ansible-lint, galaxy-importer, licences, workflows …
+gates: ## Run the standard collection checks: ansible-test, ansible-lint, galaxy-importer, licences and more
 	@scripts/setup test
 	@scripts/gates
 
-build: ## The release tarball, in .build/release
+build: ## Build the release tarball in .build/release
 	@scripts/setup test
 	@.venv/nox/bin/nox -s build
 
-lint: ## Style, types and import layers
+lint: ## Check style, types and import layers
 	@scripts/setup test
 	@.venv/nox/bin/nox -s lint
 
-unit: ## The tests that need no server
+unit: ## Run the unit tests, which need no server
 	@scripts/setup test
 	@scripts/test tests/unit
 
-system: ## The system tests of make test
+system: ## Run only the system tests of make test
 	@scripts/setup test
-	@CORES=$${CORES:-newest} scripts/test -m "$(MAIN)" $(SIDE_BY_SIDE) tests/system
+	@CORES=$${CORES:-newest} scripts/test -m "$(MAIN)" $(PARALLEL) tests/system
 
-setup: ## Install what the tests need, and do nothing else
+setup: ## Install the test dependencies
 	@scripts/setup test
 
-constraints: ## Renew tests/constraints, the releases of all that the tests install
+constraints: ## Update the pinned versions of the test dependencies in tests/constraints
 	@scripts/setup test
 	@scripts/constraints
 
-clean: ## Remove all that the other targets made in this directory
+clean: ## Remove the virtual environments, build output and caches
 	rm -rf .venv .build .pytest_cache .hypothesis .ruff_cache .mypy_cache
 	find . -name __pycache__ -prune -exec rm -rf {} +

@@ -72,7 +72,7 @@ RUN_BY_FILE = {
     ("elixir.rst", "rel/vm.args.eex"): _RELEASE,
     ("elixir.rst", "rel/remote.vm.args.eex"): _RELEASE,
     ("elixir.rst", "chat.cluster.yml"): _RELEASE,
-    ("exec.rst", "web.cluster.yml"): "test_exec_serf.py::test_the_playbooks_with_the_documented_inventory",
+    ("exec.rst", "web.cluster.yml"): "test_exec_serf.py::test_playbooks_work_with_the_documented_inventory",
     ("role.rst", "web.cluster.yml"): _TASKS,
     ("role.rst", "serf/list.yml"): _TASKS,
     ("role.rst", "serf/connect.yml"): "test_role_tasks.py::test_the_documented_tasks_heal_and_then_change_nothing",
@@ -291,7 +291,7 @@ def _hosts(block: Block, ansible: Ansible) -> None:
 
 
 def _erlang_options(block: Block, ansible: Ansible) -> None:
-    _is_used(block.page.removesuffix(".rst"), "test_converge_tls.py::test_the_example_of_the_docs")
+    _is_used(block.page.removesuffix(".rst"), "test_converge_tls.py::test_tls_configuration_from_the_guide_works")
 
 
 def _elixir_syntax(block: Block, ansible: Ansible) -> None:

@@ -173,8 +173,8 @@ def test_a_partition_that_there_is_is_told(two: list[Rabbit], ansible: Ansible) 
 
     def own_words() -> set[str]:
         parted = (
-            "RabbitMQ on {} reports that it is partitioned from {}: rabbitmqctl stop_app and start_app on the side "
-            "that may lose what it took in meanwhile"
+            "RabbitMQ on {} reports that it is partitioned from {}: run rabbitmqctl stop_app and start_app on the side "
+            "whose changes since the partition may be lost"
         )
         return {parted.format(node.name, peer) for node in two for peer in node.partitions()}
 
