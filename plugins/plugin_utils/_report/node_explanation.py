@@ -9,7 +9,7 @@ import textwrap
 from collections.abc import Iterator, Sequence
 
 from ...module_utils._io.text import printable
-from ...module_utils._results.node_explanation import unknown
+from ...module_utils._results.node_explanation import unknown_node_message
 from .markup import clipped
 from .reading import StoryRow, TopologyReading, by_name
 from .table import TableLine
@@ -34,7 +34,7 @@ def stories(asked: str, readings: Sequence[TopologyReading], width: int = 0) -> 
             lines += [line for row in rows for line in _wrapped(row, width)]
     if not lines and any(reading.story for reading in ordered):
         names = frozenset[str]().union(*(reading.desired | reading.members for reading in ordered))
-        lines.append(TableLine(printable(unknown(asked, names)), WARN))
+        lines.append(TableLine(printable(unknown_node_message(asked, names)), WARN))
         advice = next(reading.story for reading in ordered if reading.story)[1:]
         lines += [line for row in advice for line in _wrapped(row, width)]
     return [*lines, *_untold(asked, ordered)]
