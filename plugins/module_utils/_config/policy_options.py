@@ -71,9 +71,9 @@ def policy_of(
     max_prune = str(values.get("max_prune", Policy.max_prune)).strip()
     if not _MAX_PRUNE.fullmatch(max_prune):
         raise OptionError("policy.max_prune", f"{max_prune!r} is neither a count nor a percentage such as '34%'")
-    for key, minimum, most in _RANGES:
-        if not minimum <= values.get(key, minimum) <= most:
-            raise OptionError(f"policy.{key}", f"{values[key]!r} is not between {minimum} and {most}")
+    for key, minimum, maximum in _RANGES:
+        if not minimum <= values.get(key, minimum) <= maximum:
+            raise OptionError(f"policy.{key}", f"{values[key]!r} is not between {minimum} and {maximum}")
     scope = values.get("scope")
     of_nodes = scope is None and bool(config.get("node_basename_label")) and not keeps_table
     if scope is None and keeps_table:

@@ -177,8 +177,8 @@ class _JoinPlanner:
             return refused(
                 node,
                 Reason.DATA,
-                f"joining would delete the node's data ({_first_names(view.holds)}). If that data is not needed, "
-                "delete the node's database and restart it",
+                f"joining would delete the node's data ({_first_names(view.holds)}). Export the data first, "
+                "then restart the node with an empty database",
             )
         return refused(
             node,

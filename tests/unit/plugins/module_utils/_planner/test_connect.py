@@ -165,7 +165,7 @@ def test_nothing_is_connected_if_no_node_responds() -> None:
         (PAIRWISE, 2, 250_000),
     ],
 )
-def test_a_thousand_nodes_are_planned_within_a_second_or_two(rules, islands, connects) -> None:
+def test_planning_a_thousand_nodes_is_fast(rules, islands, connects) -> None:
     """With pairwise rules the plan has a quarter of a million connects."""
     members = [names(*range(first, 1000, islands)) for first in range(islands)]
     views = {node: View(node, island - {node}, island - {node}) for island in members for node in island}

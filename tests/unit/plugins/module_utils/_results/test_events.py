@@ -65,7 +65,7 @@ def test_joined_returns_the_nodes_added_to_the_largest_island(before, after, exp
     assert joined([tuple(part) for part in before], [tuple(part) for part in after]) == frozenset(expected)
 
 
-def test_a_node_that_joined_over_several_rounds_and_observers_joined_once() -> None:
+def test_node_connected_over_several_rounds_has_one_joined_event() -> None:
     events = PlannedEvents(1, 2, 3, rules=PAIRWISE)
     events.observe(mesh((1, 2), (3,)))
     events.did({connect(3, 1): Done(), connect(3, 2): Done()})

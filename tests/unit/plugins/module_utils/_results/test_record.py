@@ -136,7 +136,7 @@ def test_failed_connect_gives_an_event_and_a_warning_but_no_change() -> None:
     assert record.warnings == [f"topology 'chat': {name(1)} could not connect {name(2)}: refused"]
 
 
-def test_refusals_and_unreachable_nodes_are_warned_of_and_listed() -> None:
+def test_refusals_and_unreachable_nodes_are_listed_and_give_warnings() -> None:
     observation = Observation(mesh((1, 2, 3)).views, {name(4): Unreachable("it is down")})
     policy = dataclasses.replace(AT_ONCE, max_prune="0")
     record, _planned = recorded(discovered(1, 2, 4), observation, policy=policy)
@@ -156,6 +156,6 @@ def test_failed_discovery_is_reported_as_failed_and_not_converged() -> None:
     assert (result["changed"], result["converged"]) == (False, False)
 
 
-def test_an_empty_discovery_is_warned_of() -> None:
+def test_empty_discovery_gives_a_warning() -> None:
     record, _planned = recorded(Discovery.complete([]), Observation({}))
     assert any("discovery is empty" in warning for warning in record.warnings)

@@ -64,7 +64,7 @@ def test_an_empty_list_is_complete() -> None:
         ([""], "config.nodes[0]", "is empty"),
         ([{}], "config.nodes[0].name", "is required"),
         ([{"name": None}], "config.nodes[0].name", "is required"),
-        ([{"name": "a b"}], "config.nodes[0].name", "'a b' is not a name: "),
+        ([{"name": "a b"}], "config.nodes[0].name", "'a b' is not a valid name"),
         (
             [{"name": "app@a", "adress": "b"}],
             "config.nodes[0].adress",
