@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The commands of the Makefile, run by git; `make setup` installs what they need.
+# Git hooks that run the same checks as the Makefile. `make setup` installs their dependencies.
 repos:
   - repo: local
     hooks:

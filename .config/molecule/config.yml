@@ -2,13 +2,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What all scenarios of molecule/ have in common.
+# Settings shared by all scenarios in molecule/.
 dependency:
   name: galaxy
   enabled: false
 driver:
   name: default
-# It would install a copy of the collection, which later runs would find in the place of this checkout.
+# The prerun would install a copy of the collection, which later runs would use instead of this checkout.
 prerun: false
 ansible:
   executor:

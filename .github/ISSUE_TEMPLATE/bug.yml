@@ -2,14 +2,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-name: Something does not work
-description: A member that was connected or pruned wrongly, an error, a wrong text
+name: Bug report
+description: A wrong connect or prune, an error, or a mistake in the docs
 labels: [bug]
 body:
   - type: markdown
     attributes:
       value: >-
-        Was a healthy member pruned? Say so in the title, that comes first. Take cookies, tokens and names that are not for the public out of what you paste.
+        If a healthy member was pruned, say so in the title: such bugs have priority. Remove cookies, tokens and private names from what you paste.
   - type: textarea
     id: expected
     attributes:
@@ -26,14 +26,14 @@ body:
   - type: textarea
     id: output
     attributes:
-      label: What selfheal.cluster.status shows, and the output with --diff -vvv
+      label: The output of selfheal.cluster.status, and of the run with --diff -vvv
       render: text
     validations:
       required: true
   - type: textarea
     id: versions
     attributes:
-      label: ansible --version, ansible-galaxy collection list selfheal.cluster, and what the cluster runs (OTP release, Kubernetes version …)
+      label: ansible --version, ansible-galaxy collection list selfheal.cluster, and the cluster's versions (such as OTP and Kubernetes)
       render: text
     validations:
       required: true

@@ -4,6 +4,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 blank_issues_enabled: false
 contact_links:
-  - name: Something that may be used to attack clusters
+  - name: Security vulnerability
     url: https://github.com/selfheal/cluster/security/advisories/new
-    about: Please tell it in private first, as SECURITY.md says.
+    about: Please report it privately, as described in SECURITY.md.

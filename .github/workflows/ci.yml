@@ -9,7 +9,7 @@ name: CI
     branches: [main]
   pull_request:
   schedule:
-    - cron: 17 4 * * 1  # with new releases of all that the tests install
+    - cron: 17 4 * * 1  # weekly, with the latest versions of all test dependencies
   workflow_call:
 
 permissions:
@@ -35,16 +35,16 @@ jobs:
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
         with:
           persist-credentials: false
-      - name: Install the Pythons of both ansible-cores
+      - name: Install Python for both ansible-core versions
         uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
         with:
           python-version: |
             3.11
             3.13
-      - name: Take the newest release of all that is installed
+      - name: Upgrade all test dependencies
         if: github.event_name == 'schedule'
         run: make constraints
-      # Mount and network namespaces of tests are root's to make. The runner's own conda installs from conda-forge.
+      # The tests need root for mount and network namespaces. The runner's conda installs the conda-forge packages.
       - name: Run the tests
         run: sudo env "PATH=$PATH:$CONDA/condabin" CI=true sh -c "$COMMAND"
 
@@ -57,7 +57,7 @@ jobs:
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
         with:
           persist-credentials: false
-      - name: Install the Pythons of both ansible-cores
+      - name: Install Python for both ansible-core versions
         uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
         with:
           python-version: |
@@ -67,7 +67,7 @@ jobs:
         uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc  # v1.14.0
         with:
           cluster_name: selfheal
-      - name: Run the tests of the strategy, the inventory and the role schedule against the cluster
+      - name: Run the Kubernetes tests against the cluster
         run: |
           kind get kubeconfig --name selfheal >"$RUNNER_TEMP/kubeconfig"
           TEST_KUBECONFIG="$RUNNER_TEMP/kubeconfig" MARKS= make kubernetes

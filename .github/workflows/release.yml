@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A tag v1.2.3 on a commit that antsibull-changelog has made ready publishes this release, see CONTRIBUTING.md.
+# Publishes a release when a tag such as v1.2.3 is pushed. Run antsibull-changelog first; see CONTRIBUTING.md.
 name: Release
 
 "on":
@@ -34,19 +34,19 @@ jobs:
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
         with:
           persist-credentials: false
-      - name: Install the Pythons of both ansible-cores
+      - name: Install Python for both ansible-core versions
         uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
         with:
           python-version: |
             3.11
             3.13
-      - name: Refuse a tag that is not the version, or changes that are not in the changelog yet
+      - name: Check that the tag matches the version and that no changelog fragments remain
         run: |
           grep -qx "version: ${GITHUB_REF_NAME#v}" galaxy.yml
           test -z "$(git ls-files changelogs/fragments)"
       - name: Build
         run: make build
-      - name: Keep the tarball
+      - name: Upload the tarball
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a  # v7.0.1
         with:
           name: collection
@@ -61,13 +61,13 @@ jobs:
     timeout-minutes: 20
     environment: galaxy
     permissions:
-      contents: write  # to make the release on GitHub
+      contents: write  # to create the release on GitHub
     steps:
       - name: Fetch the tarball
         uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c  # v8.0.1
         with:
           name: collection
-      - name: Publish it on Galaxy
+      - name: Publish on Galaxy
         env:
           ANSIBLE_GALAXY_SERVER_LIST: galaxy
           ANSIBLE_GALAXY_SERVER_GALAXY_URL: https://galaxy.ansible.com/
@@ -75,7 +75,7 @@ jobs:
         run: |
           pipx install ansible-core
           ansible-galaxy collection publish selfheal-cluster-*.tar.gz
-      - name: Publish it on GitHub
+      - name: Publish on GitHub
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

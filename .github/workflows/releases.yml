@@ -6,7 +6,7 @@ name: Releases
 
 "on":
   schedule:
-    - cron: 41 2 * * *  # new releases come at any time
+    - cron: 41 2 * * *  # nightly, because new server versions can appear at any time
   workflow_dispatch:
 
 permissions:
@@ -32,17 +32,17 @@ jobs:
         uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd  # v6.0.2
         with:
           persist-credentials: false
-      - name: Install the Pythons of the ansible-cores
+      - name: Install Python for each ansible-core version
         uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405  # v6.2.0
         with:
           python-version: |
             3.11
             3.13
             3.14
-      # Root folders are root's to make.
-      - name: Try the releases
+      # Creating a Debian chroot needs root.
+      - name: Test the server versions
         run: sudo env "PATH=$PATH" CI=true "SUITES=$SUITES" make releases
-      - name: Keep the page
+      - name: Upload the results
         if: always()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a  # v7.0.1
         with:

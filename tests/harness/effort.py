@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What something costs the processor."""
+"""Asserts upper bounds on CPU time."""
 
 from __future__ import annotations
 
@@ -14,11 +14,9 @@ T = TypeVar("T")
 
 
 def assert_cheap(action: Callable[[], T], seconds: float) -> T:
-    """Of a few tries, one stays below so many seconds of CPU time.
+    """Assert that at least one of a few runs of ``action`` uses less than ``seconds`` of CPU, and return its result.
 
-    What else falls into a try, as the collector of a process with a large heap, does not fall into each.
-
-    :returns: what the action returned in that try.
+    Several runs are allowed because a garbage collection can inflate any single run.
     """
     took = []
     for _try in range(TRIES):
@@ -27,4 +25,4 @@ def assert_cheap(action: Callable[[], T], seconds: float) -> T:
         took.append(time.process_time() - start)
         if took[-1] < seconds:
             return result
-    raise AssertionError(f"{took} s of CPU time, to take less than {seconds}")
+    raise AssertionError(f"used {took} s of CPU time, but the limit is {seconds} s")

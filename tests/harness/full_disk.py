@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A state directory whose disk fills up at the moment when a run stores its intent."""
+"""Simulates a state directory whose disk is full when a run stores its intent."""
 
 from __future__ import annotations
 

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs of ``membership`` in processes of their own, which can be killed in the middle of a change.
+"""Runs ``membership`` in a separate process, which can be killed in the middle of a change.
 
 run = begin(params, tmp_path)
 end(run)["verdict"]
-kill_in("etcd.driver.remove", params, tmp_path)     # after the change, before its outcome is noted
+kill_in("etcd.driver.remove", params, tmp_path)     # after the change, before its outcome is stored
 """
 
 from __future__ import annotations
@@ -29,8 +29,8 @@ converge = importlib.import_module(HOME + "_reconcile.runs").converge
 
 params, memory, killed_in = map(json.loads, sys.argv[1:])
 if killed_in:
-    room, module, *place, name = killed_in.split(".")
-    owner = functools.reduce(getattr, place, importlib.import_module(f"{HOME}_drivers.{room}.{module}"))
+    package, module, *place, name = killed_in.split(".")
+    owner = functools.reduce(getattr, place, importlib.import_module(f"{HOME}_drivers.{package}.{module}"))
     change = getattr(owner, name)
     async def change_and_die(*arguments):
         await change(*arguments)
@@ -40,14 +40,15 @@ topology = topology_of(params)
 returned = converge(topology, False, 5, state=open_state(topology, memory))
 json.dump({**returned.values, "warnings": list(returned.warnings)}, sys.stdout)
 """
-_ENDS = 180
+_TIMEOUT = 180
 
 
 def begin(params: dict[str, Any], memory: Path, killed_in: str | None = None) -> subprocess.Popen[str]:
-    """
-    :param params: the options of the module.
-    :param memory: the folder in which runs remember.
-    :param killed_in: the function of a driver after which the run is killed.
+    """Start a run in a new process.
+
+    :param params: the module's options.
+    :param memory: the state directory.
+    :param killed_in: a driver function. The process kills itself when that function returns.
     """
     arguments = map(json.dumps, (params, str(memory), killed_in))
     environment = {**os.environ, "PYTHONPATH": str(ROOT / ".build" / "collections")}
@@ -57,8 +58,8 @@ def begin(params: dict[str, Any], memory: Path, killed_in: str | None = None) ->
 
 
 def end(run: subprocess.Popen[str]) -> dict[str, Any]:
-    """Its result, with the warnings in it."""
-    output = run.communicate(timeout=_ENDS)[0]
+    """Wait for a run to succeed, and return its result with its warnings."""
+    output = run.communicate(timeout=_TIMEOUT)[0]
     assert run.returncode == 0
     result: dict[str, Any] = json.loads(output)
     return result
@@ -66,5 +67,5 @@ def end(run: subprocess.Popen[str]) -> dict[str, Any]:
 
 def kill_in(change: str, params: dict[str, Any], memory: Path) -> None:
     run = begin(params, memory, change)
-    run.communicate(timeout=_ENDS)
+    run.communicate(timeout=_TIMEOUT)
     assert run.returncode == -signal.SIGKILL, change

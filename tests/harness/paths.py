@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where this checkout is."""
+"""The root of the checkout, and a helper that hides an installed library."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 
 
 def without_library(directory: Path, package: str) -> str:
-    """A ``PYTHONPATH`` with which the package cannot be imported, as if it were not installed."""
+    """Return a ``PYTHONPATH`` entry that makes importing ``package`` fail, as if it were not installed."""
     place = directory / "without" / package
     place.mkdir(parents=True)
     (place / "__init__.py").write_text("raise ImportError('it is not installed')\n")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The streams of a process that was started with pipes."""
+"""A helper that narrows the optional streams of a subprocess."""
 
 from __future__ import annotations
 
@@ -9,6 +9,6 @@ from typing import IO, AnyStr
 
 
 def pipe(stream: IO[AnyStr] | None) -> IO[AnyStr]:
-    """:raises AssertionError: the process was started without a pipe there."""
+    """Return a subprocess's stream, asserting that it was opened as a pipe."""
     assert stream is not None
     return stream

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Waiting for a condition, never for a time."""
+"""Helpers that wait for a condition instead of sleeping for a fixed time."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 
 def wait_until(condition: Callable[[], bool], timeout: float, what: str) -> None:
-    """:raises AssertionError: the condition did not come true in ``timeout`` seconds."""
+    """Poll until ``condition`` returns True, or raise AssertionError after ``timeout`` seconds."""
     deadline = time.monotonic() + timeout
     while not condition():
         if time.monotonic() > deadline:
@@ -20,5 +20,5 @@ def wait_until(condition: Callable[[], bool], timeout: float, what: str) -> None
 
 
 def wait_frozen(pid: int) -> None:
-    """Wait until each thread of this child stands still after SIGSTOP. Until then one of them may answer."""
+    """Wait until all threads of a child have stopped after SIGSTOP. Until then it may still respond."""
     os.waitid(os.P_PID, pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)

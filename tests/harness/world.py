@@ -1,25 +1,24 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real nodes and a source that lists them, for playbooks: in the background, in the hands of one supervisor.
+"""Runs real Erlang nodes and a nameserver in the background, for the Molecule and integration playbooks.
 
-    python -m tests.harness.world start HANDLE [nodes=3] [PART ...]                writes where all is into HANDLE, JSON
-    python -m tests.harness.world tell HANDLE VERB [ARGUMENT ...]                 prints the answer, JSON
-    python -m tests.harness.world stop HANDLE                                     ends it all and removes HANDLE
+    python -m tests.harness.world start HANDLE [nodes=3] [PART ...]   start, and write the addresses to HANDLE as JSON
+    python -m tests.harness.world tell HANDLE VERB [ARGUMENT ...]     send a command, and print the result as JSON
+    python -m tests.harness.world stop HANDLE                         stop everything, and remove HANDLE
 
-    tell HANDLE ask                  what each node itself says: its peers, and whom it lost
-    tell HANDLE publish NAME ...     the sources list exactly these nodes
-    tell HANDLE start_node           one more node, alone and not published; the answer is its name
-    tell HANDLE stop_node NAME       the node is gone, and the sources list it still
-    tell HANDLE join                 the nodes that are published are one mesh, and forget whom they lost
-    tell HANDLE hide                 the nameserver does not run
-    tell HANDLE show                 it runs again
-    tell HANDLE run COMMAND ...      on the machine, to its end; the answer has its rc and output
-    tell HANDLE written              what is on the machine that was not there at first
+    tell HANDLE ask                  return each node's peers, and the peers that it has lost
+    tell HANDLE publish NAME ...     make DNS list exactly these nodes
+    tell HANDLE start_node           start an unconnected, unpublished node, and return its name
+    tell HANDLE stop_node NAME       kill a node, but keep it in DNS
+    tell HANDLE join                 connect the published nodes, and clear their lost peers
+    tell HANDLE hide                 stop the nameserver
+    tell HANDLE show                 start the nameserver again
+    tell HANDLE run COMMAND ...      run a command on the machine, and return its rc and output
+    tell HANDLE written              return the files that were created on the machine
 
-There always is a nameserver. The part ``machine`` adds a host whose /etc and /var are thrown away (see
-``tests.harness.schedule.machine``).
-A supervisor ends by itself after IDLE seconds without a command.
+The part ``machine`` adds a host with a temporary /etc and /var (see ``tests.harness.schedule.machine``).
+The supervisor process exits after IDLE_TIMEOUT seconds without a command.
 """
 
 from __future__ import annotations
@@ -43,18 +42,18 @@ from tests.harness.dns.nameserver import Nameserver, nameserver
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, join, write_cookie
 from tests.harness.loopback import free_port, loopback_addresses
 
-IDLE = 1800
-MOST_NODES = 16
+IDLE_TIMEOUT = 1800
+MAX_NODES = 16
 QUERY = "app.example.test"
 
 
-class World:
-    """What runs, and what can be done to it. ``facts`` are what a topology needs to know of it."""
+class Environment:
+    """The running nodes and nameserver, with a method for each command. ``facts`` holds their connection details."""
 
     def __init__(self, stack: ExitStack, directory: Path, nodes: int, parts: Sequence[str]) -> None:
         self._stack = stack
         self._directory = directory
-        self._addresses = loopback_addresses(MOST_NODES)
+        self._addresses = loopback_addresses(MAX_NODES)
         self._port = free_port(self._addresses[0])
         self._nodes: dict[str, Beam] = {}
         self._published: list[str] = []
@@ -120,7 +119,7 @@ class World:
         return {"rc": done.returncode, "output": done.stdout}
 
     def written(self) -> list[str]:
-        return sorted(self._machine.written().keys() - self._at_first)
+        return sorted(self._machine.written().keys() - self._initial_files)
 
     def _launch(self) -> Beam:
         address = self._addresses.pop(0)
@@ -135,7 +134,7 @@ class World:
         self._machine = Machine()
         self._stack.callback(self._machine.close)
         self._machine.install_ansible()
-        self._at_first = self._machine.written().keys()
+        self._initial_files = self._machine.written().keys()
         shell = self._directory / "shell"
         shell.write_text(f'#!/bin/sh\nexec {" ".join(self._machine.prefix)} /bin/sh "$@"\n')
         shell.chmod(0o700)
@@ -143,9 +142,9 @@ class World:
 
 
 def start(handle: Path, nodes: int, parts: Sequence[str]) -> None:
-    """Start a supervisor and wait for what it reports, a world or an error."""
+    """Start the supervisor, and write its facts to ``handle`` or exit with its error."""
     if handle.exists():
-        sys.exit(f"{handle} is there already: tell it to stop first")
+        sys.exit(f"{handle} already exists: stop that environment first")
     supervisor = subprocess.Popen(
         [sys.executable, "-m", __spec__.name, "supervise", str(nodes), *parts],
         stdin=subprocess.DEVNULL,
@@ -162,21 +161,21 @@ def start(handle: Path, nodes: int, parts: Sequence[str]) -> None:
 
 
 def tell(handle: Path, *request: str) -> Any:
-    """:raises SystemExit: it could not be done, or there is nobody to be told."""
+    """Send a command to the supervisor and return the result. Exit if the command fails or the supervisor is gone."""
     directory = json.loads(handle.read_text())["directory"]
     try:
         with Client(f"{directory}/control") as connection:
             connection.send(request)
             answer = connection.recv()
     except (OSError, EOFError) as error:
-        sys.exit(f"the world of {handle} is gone: {error!r}")
+        sys.exit(f"the supervisor of {handle} is not running: {error!r}")
     if "error" in answer:
         sys.exit(answer["error"])
     return answer["result"]
 
 
 def stop(handle: Path) -> None:
-    """To have it stopped twice is no error."""
+    """Stop the supervisor and remove ``handle``. Safe to call twice."""
     if handle.exists():
         if Path(json.loads(handle.read_text())["directory"]).exists():
             tell(handle, "stop")
@@ -184,36 +183,36 @@ def stop(handle: Path) -> None:
 
 
 def supervise(nodes: int, parts: Sequence[str]) -> None:
-    """Start the world, say where it is, and serve requests until there is a reason to end."""
+    """Start the environment, print its facts, and serve commands until it is stopped or idle for too long."""
     for number in (signal.SIGTERM, signal.SIGALRM):
         signal.signal(number, lambda *_: sys.exit(0))
     directory = Path(tempfile.mkdtemp(prefix="world-"))
     with ExitStack() as stack:
         stack.callback(shutil.rmtree, directory, ignore_errors=True)
         try:
-            world = World(stack, directory, nodes, parts)
+            environment = Environment(stack, directory, nodes, parts)
         except (OSError, RuntimeError) as error:
             sys.exit(f"{type(error).__name__}: {error}")
         listener = stack.enter_context(Listener(str(directory / "control")))
-        _report(world.facts)
-        going_on = True
-        while going_on:
-            signal.alarm(IDLE)
+        _report(environment.facts)
+        keep_serving = True
+        while keep_serving:
+            signal.alarm(IDLE_TIMEOUT)
             with listener.accept() as connection:
                 signal.alarm(0)
-                going_on = _serve(world, stack, connection)
+                keep_serving = _serve(environment, stack, connection)
 
 
-def _serve(world: World, stack: ExitStack, connection: Connection) -> bool:
-    """Whether to go on."""
+def _serve(environment: Environment, stack: ExitStack, connection: Connection) -> bool:
+    """Handle one command, and return False if it was ``stop``."""
     verb, *arguments = connection.recv()
     if verb == "stop":
-        # Only then, so that whoever said stop knows that it is done.
+        # Clean up before replying, so that everything has stopped when the caller continues.
         stack.close()
         answer: dict[str, Any] = {"result": None}
     else:
         try:
-            answer = {"result": world.verbs[verb](*arguments)}
+            answer = {"result": environment.verbs[verb](*arguments)}
         except Exception:
             answer = {"error": traceback.format_exc()}
     with contextlib.suppress(OSError):
@@ -222,11 +221,11 @@ def _serve(world: World, stack: ExitStack, connection: Connection) -> bool:
 
 
 def _report(facts: dict[str, Any]) -> None:
-    """Print the facts, and let go of the pipe: whoever reads it waits for its end."""
+    """Print the facts and close stdout and stderr, since the reader waits for the end of the pipe."""
     print(json.dumps(facts), flush=True)
-    with open(os.devnull, "wb") as nowhere:
-        os.dup2(nowhere.fileno(), 1)
-        os.dup2(nowhere.fileno(), 2)
+    with open(os.devnull, "wb") as devnull:
+        os.dup2(devnull.fileno(), 1)
+        os.dup2(devnull.fileno(), 2)
 
 
 def main(arguments: Sequence[str]) -> None:

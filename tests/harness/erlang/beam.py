@@ -1,15 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real Erlang nodes on loopback, each with an address of its own.
+"""Starts real Erlang nodes, each on its own loopback address.
 
-    with beams(5) as nodes:                       # app@127.x.y.1 … app@127.x.y.5, each alone, no epmd, one fixed port
-        join(nodes)                               # a full mesh, steady
-        nodes[0].peers()                          # the names that it lists
+    with beams(5) as nodes:                       # app@127.x.y.1 … app@127.x.y.5, unconnected, no epmd, one fixed port
+        join(nodes)                               # a full, synchronised mesh
+        nodes[0].peers()                          # the names of its peers
         nodes[0].eval("erlang:system_info(otp_release)")
         nodes[0].downs()                          # every nodedown since the start or the last forget()
 
-A node ends when its handle is stopped, or when the process that started it is gone: it reads its standard input.
+A node halts when its standard input closes, so it cannot outlive the test process.
 """
 
 from __future__ import annotations
@@ -67,10 +67,11 @@ end)().
 
 
 class Beam:
-    """One running node and the pipe that evaluates expressions on it.
+    """A running Erlang node that evaluates expressions sent through its standard input.
 
-    :param tls: its ``ssl_dist_optfile``; with one it speaks TLS, see ``erlang_tls``.
-    :param interface: where it listens, if not on its address alone.
+    :param pop: the kernel setting ``prevent_overlapping_partitions``.
+    :param tls: the ``ssl_dist_optfile``, which enables TLS; see ``tests.harness.erlang.tls``.
+    :param interface: the address to listen on, if it differs from ``address``.
     """
 
     def __init__(
@@ -127,7 +128,7 @@ class Beam:
         self._unread = b""
 
     def wait_ready(self, timeout: float = 60) -> None:
-        """Block until the node runs; :raises RuntimeError: it did not come up."""
+        """Wait until the node has started, or raise RuntimeError with its output."""
         printed = []
         try:
             while (line := self._line(timeout)) != "ready":
@@ -136,7 +137,7 @@ class Beam:
             raise RuntimeError("\n".join([f"{error}, after it printed:", *printed])) from None
 
     def eval(self, expression: str, timeout: float = 60) -> str:
-        """The value of an Erlang expression as ``~0tp`` prints it; ``{text, String}`` gives the bare string."""
+        """Evaluate an Erlang expression, and return its value as ``~0tp`` prints it, or the S of ``{text, S}``."""
         pipe(self.process.stdin).write(f"{expression.strip().rstrip('.')}.\n".encode())
         pipe(self.process.stdin).flush()
         while True:
@@ -147,7 +148,7 @@ class Beam:
                 raise RuntimeError(f"{self.name}: {expression}: {line[6:]}")
 
     def names(self, expression: str) -> frozenset[str]:
-        """The value of an expression that is a list of atoms."""
+        """Evaluate an Erlang expression that returns a list of atoms, and return them as strings."""
         joined = self.eval(f'{{text, lists:join(" ", [atom_to_list(N) || N <- {expression}])}}')
         return frozenset(joined.split())
 
@@ -155,7 +156,7 @@ class Beam:
         return self.names("nodes()")
 
     def steady(self) -> bool:
-        """``global`` has synchronised with everyone that this node is connected to, if it does so at all."""
+        """Return True if ``global`` has synchronised with all peers, or if ``connect_all`` is off."""
         if not self.synchronises:
             return True
         return (
@@ -167,16 +168,16 @@ class Beam:
             self.eval(f"net_kernel:connect_node('{other.name}')")
 
     def downs(self) -> list[str]:
-        """Each nodedown that this node saw since its start or the last :meth:`forget`, in order."""
-        return self._seen("down")
+        """Return the peers that this node lost since its start or the last :meth:`forget`, in order."""
+        return self._recorded_events("down")
 
     def ups(self) -> list[str]:
-        return self._seen("up")
+        return self._recorded_events("up")
 
     def forget(self) -> None:
         self.eval("recorder ! forget")
 
-    def _seen(self, kind: str) -> list[str]:
+    def _recorded_events(self, kind: str) -> list[str]:
         filtered = f"[atom_to_list(N) || {{{kind}, N}} <- Seen]"
         return self.eval(
             f'recorder ! {{read, self()}}, receive {{seen, Seen}} -> {{text, lists:join(" ", {filtered})}} end'
@@ -190,7 +191,7 @@ class Beam:
         os.killpg(self.process.pid, signal.SIGCONT)
 
     def kill(self) -> None:
-        """SIGKILL, and wait until it is gone."""
+        """Kill the node with SIGKILL, and wait until it has exited."""
         if self.process.poll() is None:
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
@@ -222,11 +223,10 @@ def beams(
     tls: Callable[[str], Path] | None = None,
     **options: Any,
 ) -> Iterator[list[Beam]]:
-    """``count`` nodes of one basename, each alone, on loopback addresses of their own and one fixed port, without epmd.
+    """Start ``count`` unconnected nodes, each on its own loopback address, on one fixed port and without epmd.
 
-    Options are those of :class:`Beam`.
-
-    :param tls: makes the ``ssl_dist_optfile`` of the node on an address.
+    :param tls: a function that returns the ``ssl_dist_optfile`` for a node's address.
+    :param options: passed to :class:`Beam`.
     """
     addresses = loopback_addresses(count)
     port = port or free_port(addresses[0])
@@ -241,16 +241,16 @@ def beams(
 
 @contextmanager
 def beam(name: str, address: str, *, port: int | None, cookie: str = COOKIE, **options: Any) -> Iterator[Beam]:
-    """One node; options are those of :class:`Beam`."""
+    """Start one node. ``options`` are passed to :class:`Beam`."""
     with running(lambda home: [Beam(name, address, home, port=port, **options)], cookie) as (node,):
         yield node
 
 
 @contextmanager
 def running(start: Callable[[Path], Iterable[Beam]], cookie: str = COOKIE) -> Iterator[list[Beam]]:
-    """The nodes that ``start`` starts with a home directory that holds the cookie, once all of them run."""
+    """Call ``start`` with a home directory that holds the cookie, and yield its nodes once all are ready."""
     with ExitStack() as stack:
-        home = Path(stack.enter_context(_directory()))
+        home = Path(stack.enter_context(_temporary_home()))
         write_cookie(home, cookie)
         nodes = []
         for node in start(home):
@@ -263,7 +263,7 @@ def running(start: Callable[[Path], Iterable[Beam]], cookie: str = COOKIE) -> It
 
 @contextmanager
 def epmd(address: str = "127.0.0.1") -> Iterator[int]:
-    """An epmd in the foreground on a free port, which it yields."""
+    """Start epmd on a free port, and yield the port."""
     port = free_port(address)
     process = subprocess.Popen(["epmd", "-address", address, "-port", str(port)], stdout=subprocess.DEVNULL)
     try:
@@ -275,7 +275,7 @@ def epmd(address: str = "127.0.0.1") -> Iterator[int]:
 
 
 def join(nodes: Sequence[Beam], timeout: float = 60) -> None:
-    """Make one full and steady mesh of them, and forget what the recorders saw until then."""
+    """Connect the nodes into a full, synchronised mesh, and clear their recorded link events."""
     nodes[0].connect(*nodes[1:])
     wait_whole(nodes, timeout)
     for node in nodes:
@@ -283,7 +283,7 @@ def join(nodes: Sequence[Beam], timeout: float = 60) -> None:
 
 
 def is_whole(nodes: Sequence[Beam], steady: bool = True) -> bool:
-    """Each lists exactly all the others (and ``global`` is synchronised)."""
+    """Return True if the nodes form exactly a full mesh and, with ``steady``, ``global`` is synchronised."""
     everyone = {node.name for node in nodes}
     return all(node.peers() == everyone - {node.name} for node in nodes) and (
         not steady or all(node.steady() for node in nodes)
@@ -295,7 +295,7 @@ def wait_whole(nodes: Sequence[Beam], timeout: float = 60, steady: bool = True) 
 
 
 def write_cookie(home: Path, cookie: str) -> Path:
-    """``~/.erlang.cookie`` below ``home``, as Erlang wants it: readable by its owner alone."""
+    """Write ``.erlang.cookie`` in ``home``, readable only by its owner as Erlang requires."""
     path = home / ".erlang.cookie"
     path.write_text(cookie)
     path.chmod(0o400)
@@ -315,7 +315,7 @@ def _listens(address: str, port: int) -> bool:
 
 
 @contextmanager
-def _directory() -> Iterator[str]:
+def _temporary_home() -> Iterator[str]:
     path = tempfile.mkdtemp(prefix="beam-")
     try:
         yield path
@@ -323,22 +323,22 @@ def _directory() -> Iterator[str]:
         shutil.rmtree(path, ignore_errors=True)
 
 
-class Fresh(Protocol):
-    """What :func:`fresh` needs of a node."""
+class Startable(Protocol):
+    """The methods that :func:`fresh` needs on a node."""
 
     def wait_ready(self) -> None: ...
 
     def kill(self) -> None: ...
 
 
-F = TypeVar("F", bound=Fresh)
+F = TypeVar("F", bound=Startable)
 
 
 @contextmanager
 def fresh(kind: str, count: int, start: Callable[[str, int, Path], F]) -> Iterator[list[F]]:
-    """``count`` nodes, each on an address of its own and all on one distribution port, once they are ready.
+    """Start ``count`` nodes, each on its own address and all on one port, and yield them once they are ready.
 
-    :param start: starts one with its address, the port and their home, which holds the cookie.
+    :param start: starts one node, given its address, the port, and a home directory with the cookie.
     """
     with ExitStack() as stack:
         home = Path(tempfile.mkdtemp(prefix=f"{kind}-"))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Topologies of real nodes, and what the collection makes of them."""
+"""Helpers that build topologies of real Erlang nodes, run the collection on them, and check the effect."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ MODES: dict[str, dict[str, Any]] = {
     "no-partition-prevention": {"pop": False},
     "no-connect-all": {"connect_all": False},
 }
-"""Of the mesh, as options of :class:`Beam`."""
+"""The kernel configurations under test, as options of :class:`Beam`."""
 
 
 def topology(
@@ -31,7 +31,7 @@ def topology(
     policy: dict[str, Any] | None = None,
     **options: Any,
 ) -> Topology:
-    """A static topology called chat, whose prunes are confirmed without a wait in between.
+    """Build a static topology named chat, with a confirmation interval of 0.
 
     :param options: the topology's other options; ``driver_config`` is added to the cookie and the port.
     """
@@ -49,18 +49,18 @@ def topology(
 
 
 def with_warnings(returned: Returned) -> dict[str, Any]:
-    """A result as a user sees it, with its warnings beside it."""
+    """Return a run's result values, with its warnings under the key ``warnings``."""
     return {**returned.values, "warnings": list(returned.warnings)}
 
 
 def outcome(wanted: Topology, *, inspects: bool = False, memory: str = "false") -> dict[str, Any]:
-    """The result of one run, also of one that fails: then ``failed`` is true, and ``msg`` says why.
+    """Run a topology once and return the result. For a failed run it also has ``failed`` and ``msg``.
 
-    :param memory: the folder in which runs remember.
+    :param memory: the state directory.
     """
-    known = open_state(wanted, memory)
+    state = open_state(wanted, memory)
     try:
-        return with_warnings(inspect(wanted, state=known) if inspects else converge(wanted, False, 5, state=known))
+        return with_warnings(inspect(wanted, state=state) if inspects else converge(wanted, False, 5, state=state))
     except RoundError as error:
         return {"failed": True, "msg": str(error), **with_warnings(Returned(error.result, error.warnings))}
 
@@ -68,21 +68,21 @@ def outcome(wanted: Topology, *, inspects: bool = False, memory: str = "false") 
 def heal(
     nodes: Sequence[Beam | str | dict[str, Any]], port: int | None = None, *, check: bool = False, **options: Any
 ) -> dict[str, Any]:
-    """The result of one ``membership`` run that wants exactly these nodes."""
+    """Run ``membership`` once with exactly these nodes as the desired nodes, and return the result."""
     names = [node.name if isinstance(node, Beam) else node for node in nodes]
     ports = [node.port for node in nodes if isinstance(node, Beam)]
     return with_warnings(converge(topology(names, port or ports[0], **options), check, 5))
 
 
 def lost(nodes: Sequence[Beam], but: Sequence[Beam] = ()) -> dict[str, list[str]]:
-    """Every nodedown that one of the nodes recorded, but those of the nodes that were meant to go."""
-    meant = {node.name for node in but}
-    downs = {node.name: [down for down in node.downs() if down not in meant] for node in nodes}
+    """Return the peers that each node has lost, ignoring the nodes in ``but``."""
+    expected = {node.name for node in but}
+    downs = {node.name: [down for down in node.downs() if down not in expected] for node in nodes}
     return {name: found for name, found in downs.items() if found}
 
 
 def connects_itself(node: Beam, other: Beam) -> None:
-    """From now on, again and again, as libcluster inside it would."""
+    """Make ``node`` reconnect to ``other`` every 100 ms, as libcluster running on it would."""
     node.eval(
         f"spawn(fun() -> (fun Loop() -> net_kernel:connect_node('{other.name}'), timer:sleep(100), Loop() end)() end)"
     )

@@ -1,16 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real ejabberd nodes on loopback, each with an address and a database of its own.
+"""Starts real ejabberd nodes, each with its own loopback address and database.
 
-    with ejabberds(3) as nodes:                   # ejabberd@127.x.y.1 … ejabberd@127.x.y.3, each a cluster of its own
-        nodes[0].join(nodes[1])                   # nodes[0] gives up what it holds and joins nodes[1]
+    with ejabberds(3) as nodes:                   # ejabberd@127.x.y.1 … ejabberd@127.x.y.3, not clustered
+        nodes[0].join(nodes[1])                   # nodes[0] discards its data and joins nodes[1]
         nodes[0].known(), nodes[0].running()
         nodes[0].register("alice"); nodes[1].has("alice")
-        nodes[0].kill(); nodes[0].start()         # with the database it had, or wiped=True
-        partition(nodes)                          # each is alone with its own copy of the database
+        nodes[0].kill(); nodes[0].start()         # keeps its database unless wiped=True
+        partition(nodes)                          # each runs alone with its own copy of the database
 
-ejabberd is started as Debian's ejabberdctl does it, with ``erl``; it listens for no clients.
+ejabberd is started with ``erl``, as Debian's ejabberdctl does, and has no client listeners.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ modules:
 
 
 class Ejabberd:
-    """One node that can be started, killed and started again."""
+    """An ejabberd node that can be killed and restarted."""
 
     def __init__(self, address: str, port: int, home: Path) -> None:
         self.name = f"{BASENAME}@{address}"
@@ -64,7 +64,7 @@ class Ejabberd:
         self.beam.kill()
 
     def known(self) -> frozenset[str]:
-        """Every member, itself and those that are down included."""
+        """Return all members, including this node and members that are down."""
         return self.beam.names("ejabberd_cluster:get_known_nodes()")
 
     def running(self) -> frozenset[str]:
@@ -77,8 +77,11 @@ class Ejabberd:
         assert self.beam.eval(f'ejabberd_auth:try_register(<<"{user}">>, <<"{_HOST}">>, <<"secret">>)') == "ok"
 
     def has(self, user: str) -> bool:
-        """Whether its database has this user; ejabberd itself remembers users that it once looked up. A key is user
-        and host, and in ejabberd 26 the kind of the password too."""
+        """Return True if the node's database has this user.
+
+        It reads Mnesia directly because ejabberd caches users. A key is the user and host, plus the password type in
+        ejabberd 26.
+        """
         keys = "mnesia:dirty_all_keys(passwd)"
         return self.beam.eval(f'lists:any(fun(Key) -> element(1, Key) =:= <<"{user}">> end, {keys})') == "true"
 
@@ -108,13 +111,13 @@ class Ejabberd:
 
 @contextmanager
 def ejabberds(count: int) -> Iterator[list[Ejabberd]]:
-    """``count`` fresh nodes that know nobody, on one distribution port, without epmd."""
+    """Start ``count`` empty, unclustered nodes on one distribution port, without epmd."""
     with fresh("ejabberd", count, Ejabberd) as nodes:
         yield nodes
 
 
 def partition(nodes: Sequence[Ejabberd]) -> None:
-    """The first two lose their connection once. All are linked again, and Mnesia leaves each of them alone."""
+    """Partition Mnesia by briefly disconnecting two nodes. The Erlang links are restored, but each node runs alone."""
     nodes[0].beam.eval(f"erlang:disconnect_node('{nodes[1].name}')")
     wait_until(lambda: all(node.running() == {node.name} for node in nodes), 20, "each to list itself alone")
     beams = [node.beam for node in nodes]
@@ -128,12 +131,12 @@ def partition(nodes: Sequence[Ejabberd]) -> None:
 
 
 def wait_down(members: Sequence[Ejabberd], dead: Ejabberd) -> None:
-    """Until the members report it as down."""
+    """Wait until all members report ``dead`` as down."""
     wait_until(lambda: all(member.sees_down(dead) for member in members), 20, f"{dead.name} to be seen down")
 
 
 def _libraries() -> Path:
-    """Where Debian keeps ejabberd and the Erlang libraries that it needs."""
+    """Return the directory in which Debian installs ejabberd and its Erlang libraries."""
     listed = subprocess.run(["dpkg", "-L", "ejabberd"], capture_output=True, text=True, check=True).stdout
     (application,) = (line for line in listed.splitlines() if line.endswith("/ebin/ejabberd.app"))
     return Path(application).parents[2]

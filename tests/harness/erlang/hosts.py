@@ -1,17 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts with a network of their own, each with its own epmd on the usual port and one node.
+"""Simulates hosts with network namespaces. Each host has one Erlang node and its own epmd on the default port.
 
-    with network(3, 2) as net:                    # two sites, three hosts and two
-        with hosts(net) as nodes:                 # app@10.64.0.1 … app@10.64.1.2, each alone
-            net.converge(nodes)                   # the round, run on the controller's host
-            net.cut()                             # no packet gets from one site to the other
+    with network(3, 2) as net:                    # two sites, with three and two hosts
+        with hosts(net) as nodes:                 # app@10.64.0.1 … app@10.64.1.2, unconnected
+            net.converge(nodes)                   # one run, on the controller's host
+            net.cut()                             # drop all packets between the sites
             net.mend()
 
-The controller's host is the router between the hosts, so that a cut leaves it with a way to each of them. A network
-lasts as long as the processes that hold it open, and they last as long as this one: no process and no
-namespace stays behind, whatever happens. It takes no root where users may make namespaces.
+The controller runs on the router between the hosts, so it still reaches every host after a cut. The processes that
+hold the namespaces open exit with the test process, so nothing is left behind. Root is not needed if users may create
+user namespaces.
 """
 
 from __future__ import annotations
@@ -33,18 +33,18 @@ from tests.harness.paths import ROOT
 from tests.harness.pipes import pipe
 from tests.harness.waiting import wait_until
 
-_SITE = {4: "10.64.{site}.{number}", 6: "fd00:64:{site}::{number}"}
-_WHOLE_SITE = {4: "10.64.{site}.0/24", 6: "fd00:64:{site}::/64"}
+_HOST_ADDRESS = {4: "10.64.{site}.{number}", 6: "fd00:64:{site}::{number}"}
+_SITE_NETWORK = {4: "10.64.{site}.0/24", 6: "fd00:64:{site}::/64"}
 _GATEWAY = {4: "10.64.255.1", 6: "fe80::1"}
 _GATEWAY_NETWORK = {4: 32, 6: 64}
-_NOW = {4: "", 6: "nodad"}
+_ADDRESS_FLAGS = {4: "", 6: "nodad"}
 
 
 class Namespace:
-    """A network namespace, held open by a process that ends when its input does."""
+    """A network namespace, held open by a process that exits when its standard input closes."""
 
     prefix: list[str]
-    """Of a command that runs in it."""
+    """The prefix that makes a command run in this namespace."""
 
     def __init__(self, within: Namespace | None = None) -> None:
         as_user = os.geteuid() != 0
@@ -69,20 +69,20 @@ class Namespace:
         self.prefix = ["nsenter", "--target", str(self.pid), *users, "--net", "--"]
 
     def ip(self, family: int, *lines: str) -> None:
-        """Lines of ``ip -batch``; :raises RuntimeError: one of them failed."""
+        """Run lines of ``ip -batch`` in the namespace, and raise RuntimeError if one fails."""
         self._run(["ip", f"-{family}", "-batch", "-"], "\n".join(lines))
 
     def set(self, **settings: int) -> None:
-        """Of /proc/sys/net, with a double underscore for each slash."""
+        """Write settings under /proc/sys/net. A double underscore in a name stands for a slash."""
         for name, value in settings.items():
             self._run(["tee", f"/proc/sys/net/{name.replace('__', '/')}"], f"{value}\n")
 
     def python(
         self, arguments: Sequence[str], order: Mapping[str, Any], home: Path, timeout: float = 120
     ) -> dict[str, Any]:
-        """Run Python in it, which reads the order and prints its answer, each as JSON.
+        """Run Python in the namespace with ``order`` as JSON on stdin, and return the JSON that it prints.
 
-        :raises RuntimeError: it failed.
+        :raises RuntimeError: the process failed.
         """
         done = subprocess.run(
             [*self.prefix, sys.executable, *arguments],
@@ -110,32 +110,32 @@ class Namespace:
 
 
 class Host(Namespace):
-    """One host and its line to the router."""
+    """A simulated host, connected to the router by a veth pair."""
 
     def __init__(self, router: Namespace, site: int, number: int, family: int) -> None:
         super().__init__(within=router)
-        self.address = _SITE[family].format(site=site, number=number)
+        self.address = _HOST_ADDRESS[family].format(site=site, number=number)
         port = f"port{site}-{number}"
-        gateway, network, now = _GATEWAY[family], _GATEWAY_NETWORK[family], _NOW[family]
+        gateway, network, flags = _GATEWAY[family], _GATEWAY_NETWORK[family], _ADDRESS_FLAGS[family]
         router.ip(
             family,
             f"link add name {port} type veth peer name eth0 netns {self.pid}",
             f"link set {port} up",
-            f"address add {gateway}/{network} dev {port} {now}",
+            f"address add {gateway}/{network} dev {port} {flags}",
             f"route add {self.address} dev {port}",
         )
         self.ip(
             family,
             "link set lo up",
             "link set eth0 up",
-            f"address add {self.address} dev eth0 {now}",
+            f"address add {self.address} dev eth0 {flags}",
             f"route replace {gateway} dev eth0",
             f"route add default via {gateway} dev eth0",
         )
 
 
 class Network:
-    """``sites``: the hosts of each."""
+    """A router with simulated hosts, grouped into ``sites``."""
 
     def __init__(self, stack: ExitStack, sizes: Sequence[int], family: int) -> None:
         self.family = family
@@ -156,23 +156,24 @@ class Network:
         return [host for site in self.sites for host in site]
 
     def cut(self) -> None:
-        """From now on packets from one site to another go nowhere."""
+        """Drop all packets between different sites, until :meth:`mend` is called."""
         self._router.ip(self.family, *self._rules("add"))
 
     def mend(self) -> None:
         self._router.ip(self.family, *self._rules("del"))
 
     def _rules(self, verb: str) -> list[str]:
-        whole = [_WHOLE_SITE[self.family].format(site=site) for site in range(len(self.sites))]
-        return [f"rule {verb} from {one} to {other} blackhole" for one in whole for other in whole if one != other]
+        networks = [_SITE_NETWORK[self.family].format(site=site) for site in range(len(self.sites))]
+        return [
+            f"rule {verb} from {one} to {other} blackhole" for one in networks for other in networks if one != other
+        ]
 
     def converge(self, nodes: Sequence[Beam | str], **options: Any) -> dict[str, Any]:
-        """The result of ``membership`` run by the controller on its own host; for ``options`` see
-        :func:`tests.harness.erlang.clusters.topology`."""
+        """Run ``membership`` on the router. For ``options``, see :func:`tests.harness.erlang.clusters.topology`."""
         return self._controller("converge", nodes, options)
 
     def inspect(self, nodes: Sequence[Beam | str], **options: Any) -> dict[str, Any]:
-        """That of ``membership_info``."""
+        """Run ``membership_info`` on the router."""
         return self._controller("inspect", nodes, options)
 
     def _controller(self, what: str, nodes: Sequence[Beam | str], options: dict[str, Any]) -> dict[str, Any]:
@@ -186,17 +187,17 @@ class Network:
 
 @contextmanager
 def network(*sizes: int, family: int = 4) -> Iterator[Network]:
-    """Sites of so many hosts each, with addresses of IPv4 or IPv6."""
+    """Create a network with one site of each given size, using IPv4 or IPv6."""
     with ExitStack() as stack:
         yield Network(stack, sizes, family)
 
 
 @contextmanager
 def hosts(net: Network, *arguments: str, interface: str | None = None) -> Iterator[list[Beam]]:
-    """On each host an epmd, and a node that is alone; ``arguments`` are those of ``erl``."""
+    """Start an epmd and an unconnected node on each host. ``arguments`` are passed to ``erl``."""
     with ExitStack() as stack:
         for host in net.hosts:
-            # Unlike the other processes it reads no input that ends with us.
+            # epmd does not exit when its standard input closes, so it needs a parent-death signal.
             command = [*host.prefix, "setpriv", "--pdeathsig", "KILL", "epmd"]
             process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
             stack.callback(process.wait)
@@ -224,7 +225,7 @@ def _has_epmd(host: Host) -> bool:
 
 
 def _main() -> None:
-    """The controller: it reads what to do and writes the result."""
+    """Act as the controller: read the request from stdin, run it, and print the result."""
     order = json.load(sys.stdin)
     wanted = topology(order["names"], None, **order["options"])
     json.dump(outcome(wanted, inspects=order["what"] == "inspect"), sys.stdout)

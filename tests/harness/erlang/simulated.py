@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A thousand members of a healthy mesh in one small process, for what a machine has no room for a thousand nodes.
+"""Simulates a healthy Erlang mesh of up to thousands of members in one small process.
 
-They speak the distribution's handshake and answer one question, that of the driver ``erlang`` for a view. Each address
-of 127.0.0.0/8 is a member of its own, ``app@`` and the address, behind one socket.
+The members perform the distribution handshake and answer only the erlang driver's view query. One socket serves all of
+them: each address in 127.0.0.0/8 is a member named ``app@ADDRESS``.
 """
 
 from __future__ import annotations
@@ -33,24 +33,24 @@ from tests.harness.pipes import pipe
 
 _BACKLOG = 4096
 _CREATION = 7
-# OTP 25's own, with which it offers a name to those who ask for one.
+# The distribution flags of OTP 25, including the flag for assigning node names.
 _FLAGS = 0x0D07DF7FBD
 _STARTED = (Atom("started"), Atom("started"))
-# Nobody missing or extra, nobody hidden, not stopping, not hidden itself, the kernel's defaults, never rejoined, no
-# table, in step with all.
+# A healthy member's state: no missing, extra or hidden peers, not stopping, not hidden, default kernel settings, never
+# rejoined, no member table, and synchronised with all peers.
 _KERNEL = ((Atom("ok"), True), Atom("undefined"), Atom("undefined"))
 _WHOLE: tuple[Any, ...] = ([], [], [], _STARTED, Atom("error"), *_KERNEL, 10**9, False, [])
 _ANSWER = encode_part(_WHOLE)
 
 
 def address(number: int) -> str:
-    """That of one member, from 0 on."""
+    """Return the address of the member with this number, counted from 0."""
     return f"127.77.{number // 250}.{number % 250 + 1}"
 
 
 @contextmanager
 def simulated() -> Iterator[int]:
-    """The port on which all of them listen."""
+    """Start the simulation, and yield the port on which all members listen."""
     process = subprocess.Popen(
         [sys.executable, "-m", __name__],
         env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)},
@@ -82,7 +82,7 @@ class _Member(asyncio.Protocol):
 
     def _take(self, frame: bytes) -> None:
         if self._length_bytes == 4:
-            # An empty frame is a sign of life.
+            # An empty frame is a tick (keepalive).
             self._send(_answer_to(frame) if frame else b"")
         elif frame[:1] == b"N":
             given = b"reader@127.0.0.1"
@@ -99,7 +99,7 @@ class _Member(asyncio.Protocol):
 
 
 def _answer_to(frame: bytes) -> bytes:
-    """To ``{'$gen_call', {Pid, Ref}, Call}``, whatever is called."""
+    """Build the reply to ``{'$gen_call', {Pid, Ref}, Call}``. It is the same healthy state for every call."""
     _control, position = decode_at(frame, 1)
     _kind, position = decode_part_at(frame, position + 3)
     _pid, after_pid = decode_part_at(frame, position + 2)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Certificates and ``ssl_dist_optfile`` of Erlang nodes that speak TLS.
+"""Creates certificates and ``ssl_dist_optfile`` files for Erlang nodes that use TLS.
 
 with beams(3, tls=NodeTls(CertificateAuthority(tmp_path))) as nodes: ...
 """
@@ -17,12 +17,12 @@ TLS_1_2, TLS_1_3 = "tlsv1.2", "tlsv1.3"
 
 
 class NodeTls:
-    """Makes the ``ssl_dist_optfile`` of one node after the other, each with a certificate of its own.
+    """A factory for ``ssl_dist_optfile`` files, each with its own certificate.
 
-    :param authority: it signs the certificates, and is whom the nodes trust.
-    :param signer: another one that signs instead.
-    :param demands: whether a node wants a certificate from whoever connects, and verifies it.
-    :param verifies: whether it verifies those whom it connects.
+    :param authority: the CA that the nodes trust. It also signs their certificates by default.
+    :param signer: another CA that signs them instead.
+    :param demands: whether a node requires and verifies a client certificate.
+    :param verifies: whether a node verifies the nodes that it connects to.
     """
 
     def __init__(
@@ -41,8 +41,10 @@ class NodeTls:
         self._versions = ", ".join(f"'{version}'" for version in versions)
 
     def __call__(self, host: str, expired: bool = False) -> Path:
-        """For a node whose name has this after its ``@``. An address is there as both: OTP 25 takes it from a DNS name
-        alone, OTP 27 and later from an address alone."""
+        """Write the options file for the node ``NAME@host``, and return its path.
+
+        An IP address is added as both a DNS and an IP entry: OTP 25 checks only the first, and OTP 27 only the second.
+        """
         certificate = self.signer.issue(host, dns=[host], expired=expired)
         common = (
             f'{{certfile, "{certificate}"}}, {{cacertfile, "{self.authority.certificate}"}}, '

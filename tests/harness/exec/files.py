@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster of files for the exec driver, for which ls, touch and rm are enough."""
+"""A cluster simulated with files, which the exec driver manages with ls, touch and rm."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.harness.erlang.clusters import with_warnings
 
 
 class Files:
-    """Members are directories, the links that each has are files in it, as in the guide of the driver."""
+    """A cluster in which each member is a directory and each link is a file, as in the exec driver's guide."""
 
     def __init__(self, directory: Path, count: int) -> None:
         self.directory = directory
@@ -55,12 +55,12 @@ class Files:
 
 
 def shell(script: str, *words: str) -> list[str]:
-    """A command of the user's own that happens to be a shell: braces in it are doubled."""
+    """Return an exec driver command that runs a shell script. Braces in the script are escaped."""
     return ["sh", "-c", script.replace("{", "{{").replace("}", "}}"), "sh", *words]
 
 
 def reason(files: Files, script: str, **options: Any) -> str:
-    """Why a view failed for which this script was run; the others' views are read as ever."""
+    """Run ``script`` as the first member's ``list_nodes``, and return why that member is unreachable."""
     one = files.names[0]
     test = f'if [ "$1" = {one} ]; then {script}\nelse ls {shlex.quote(str(files.directory))}/"$1"; fi'
     result = inspect(topology_of(files.topology(list_nodes=shell(test, "{observer}"), **options))).values

@@ -1,15 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real Serf agents on loopback, each with an address of its own and Serf's own ports.
+"""Starts real Serf agents, each on its own loopback address with Serf's default ports.
 
     with agents(3) as nodes:                      # web1 … web3, each alone
         join(nodes)                               # one cluster
         nodes[0].members()                        # {"web1": "alive", …}
         nodes[2].kill()
 
-The others report a killed agent failed after 6 or 7 seconds. Serf's profile for one machine would save one of them, but
-tells a change to so few others that some hear of it only half a minute later.
+The other agents report a killed agent as failed after 6 or 7 seconds. Serf's ``local`` profile would be a second
+faster, but it gossips to so few peers that some learn of a change only half a minute later.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ RPC_PORT = 7373
 
 
 class Agent:
-    """One running agent."""
+    """A running Serf agent."""
 
     def __init__(self, name: str, address: str) -> None:
         self.name = name
@@ -51,14 +51,14 @@ class Agent:
 
     @property
     def node(self) -> dict[str, str]:
-        """As strategy ``static`` takes it."""
+        """The agent as a node entry for strategy ``static``."""
         return {"name": self.name, "address": self.address}
 
     def wait_ready(self) -> None:
         wait_until(self._listens, 20, f"{self.name} to listen")
 
     def members(self) -> dict[str, str]:
-        """From name to status, as this agent sees it."""
+        """Return the status of each member, as this agent sees it."""
         members = json.loads(self.serf("members", "-format=json"))["members"]
         return {member["name"]: member["status"] for member in members}
 
@@ -78,7 +78,7 @@ class Agent:
         wait_frozen(self.process.pid)
 
     def kill(self) -> None:
-        """SIGKILL, and wait until it is gone."""
+        """Kill the agent with SIGKILL, and wait until it has exited."""
         self.process.kill()
         self.process.wait()
 
@@ -90,7 +90,7 @@ class Agent:
 
 @contextmanager
 def agents(count: int) -> Iterator[list[Agent]]:
-    """``count`` agents called web1, web2 and so on, each alone."""
+    """Start ``count`` unconnected agents named web1, web2 and so on."""
     with ExitStack() as stack:
         nodes = []
         for number, address in enumerate(loopback_addresses(count), start=1):
@@ -103,10 +103,10 @@ def agents(count: int) -> Iterator[list[Agent]]:
 
 
 def join(nodes: Sequence[Agent]) -> None:
-    """Make one cluster of them, in which each has met each.
+    """Form one cluster by joining every agent to every other.
 
-    Gossip alone passed over an agent in 5 of 500 clusters of five, and the next exchange of whole lists came 33 to 45
-    seconds later (Serf 0.9.4). A join is such an exchange.
+    Gossip alone misses an agent in about 1 % of five-node clusters (Serf 0.9.4), until the next full state exchange 33
+    to 45 seconds later. A join performs that exchange at once.
     """
     for met, node in enumerate(nodes[1:], start=1):
         node.serf("join", *(f"{other.address}:7946" for other in nodes[:met]))
@@ -114,24 +114,24 @@ def join(nodes: Sequence[Agent]) -> None:
 
 
 def is_whole(nodes: Sequence[Agent]) -> bool:
-    """Each lists all of them as alive."""
+    """Return True if every agent lists all agents as alive."""
     names = {node.name for node in nodes}
     return all({name for name, status in node.members().items() if status == "alive"} >= names for node in nodes)
 
 
 def wait_failed(gone: Agent, observers: Sequence[Agent]) -> None:
-    """Until all observers report it failed. One that gossip passes over finds out by itself, in half a minute or so."""
+    """Wait until all observers report ``gone`` as failed. An observer that gossip misses needs about 30 seconds."""
     wait_until(lambda: all(node.members()[gone.name] == "failed" for node in observers), 90, f"{gone.name} to fail")
 
 
 def documented() -> dict[str, Any]:
-    """The inventory file that the guide of the exec driver shows."""
+    """Return the inventory file from the exec driver's guide."""
     found: dict[str, Any] = yaml.safe_load(files(guide("exec"))["web.cluster.yml"])
     return found
 
 
 def topology(nodes: Sequence[Agent], policy: dict[str, Any] | None = None, **options: Any) -> dict[str, Any]:
-    """The documented topology of these nodes, whose prunes are confirmed without a wait in between.
+    """Return the guide's topology for these agents, with a confirmation interval of 0.
 
     :param options: the topology's other options; ``driver_config`` is added to what is documented.
     """
