@@ -292,6 +292,14 @@ options:
           - Whether a complete discovery that lists no nodes may prune the members that are known from an earlier round.
         type: bool
         default: false
+      allow_new_cluster:
+        description:
+          - With O(driver=rabbitmq), whether a run may create or adopt a cluster in place of the cluster that the state
+            directory knows. Otherwise such a run changes nothing, and its verdict is not V(whole).
+          - Set it for one run after the old cluster is lost, or permanently if the cluster's data is disposable. The
+            first cluster of a topology does not need it.
+        type: bool
+        default: false
       confirmation_interval:
         description:
           - The time between the discoveries that O(policy.confirmations) requires, up to one day.

@@ -19,6 +19,7 @@ POLICY_SPEC: Spec = {
     "accept_loss": {"type": "list", "elements": "str", "default": []},
     "absent_for": {"type": "str"},
     "allow_empty": {"type": "bool", "default": False},
+    "allow_new_cluster": {"type": "bool", "default": False},
     "confirmation_interval": {"type": "str", "default": "2"},
     "confirmations": {"type": "int", "default": 2},
     "drain": {"type": "bool", "default": False},
@@ -41,7 +42,7 @@ _RANGES = (
     ("min_tolerance", 0, 1000),
 )
 _MAX_DURATIONS = {"absent_for": 7 * A_DAY, "confirmation_interval": A_DAY}
-_DRIVER_SPECIFIC = ("accept_loss", "drain", "min_tolerance", "silent_is_dead")
+_DRIVER_SPECIFIC = ("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead")
 _WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
 # The etcd driver distinguishes members of the same name as "name (id)", and patterns are split at that space.
 _NAME = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Mapping, NamedTuple, Optional
 
-from .reasons import Role
+from .reasons import Reason, Role
 
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
@@ -100,6 +100,12 @@ class MemberTable:
     ``leads``: whether the system needs a leader.
     ``parted``: whether the cause of ``doubt`` is a partition.
     ``lacking``: the members that still need replicas.
+    ``joinable``: the responding nodes that would lose nothing by joining.
+    ``barred``: the responding nodes that cannot be brought into the cluster, each with a reason and an explanation.
+    ``faults``: why the cluster tolerates fewer failures than its size suggests. They block no change.
+    ``cluster_id``: set by a driver whose joins can create a cluster, so that the known cluster is not replaced without
+    ``policy.allow_new_cluster``. If it is empty, clusters are compared by their member IDs.
+    ``established``: False if this is not clearly a cluster yet, such as a lone node without data.
     ``note``: a warning for users, independent of the plan.
     ``details``: display information by member name. It changes with every write, so comparisons ignore it.
     """
@@ -113,6 +119,11 @@ class MemberTable:
     leads: bool = True
     parted: bool = False
     lacking: frozenset[str] = frozenset()
+    joinable: frozenset[str] = frozenset()
+    barred: Mapping[str, tuple[Reason, str]] = field(default_factory=dict)
+    faults: tuple[str, ...] = ()
+    cluster_id: Optional[str] = None
+    established: bool = True
     note: str = ""
     details: Mapping[str, Details] = field(default_factory=dict, compare=False)
 

@@ -80,6 +80,7 @@ class Policy:
     drain: bool = False
     accept_loss: tuple[str, ...] = ()
     silent_is_dead: bool = False
+    allow_new_cluster: bool = False
     absent_for: float = 0.0
     absent_for_live: float = 0.0
     include_not_ready: bool = False

@@ -47,6 +47,7 @@ class Reason(_Code):
     MAX_PRUNE = "max_prune"
     MIN_NODES = "min_nodes"
     MIN_TOLERANCE = "min_tolerance"
+    NEW_CLUSTER = "new_cluster"
     NO_ANSWER = "no_answer"
     NO_MEMORY = "no_memory"
     NO_QUORUM = "no_quorum"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The gates that each planned change must pass: a pause, a pending change, and the limit on repeated connects."""
+"""The gates that each planned change must pass: a pause, a pending change, a new cluster, and repeated connects."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ _LINKS_LOST_AGAIN = (
     "the node was connected recently and has lost links again, so some members probably reject it. Check that "
     "cookies or keys match on all members. A later run will retry"
 )
+_NOT_THE_KNOWN_CLUSTER = "this is not the cluster that earlier runs saw, and policy.allow_new_cluster is not set"
 
 
 @dataclass(frozen=True)
@@ -24,11 +25,13 @@ class Gates:
     ``paused``: why the topology is paused.
     ``pending_change``: the description of an earlier change that may still take effect.
     ``recent_connects``: how often each node was connected within REJOINED_LATELY.
+    ``new_cluster``: why the observed cluster must not replace the cluster that earlier runs saw.
     """
 
     paused: Optional[str] = None
     pending_change: Optional[str] = None
     recent_connects: Mapping[str, int] = field(default_factory=dict)
+    new_cluster: Optional[str] = None
 
     def check(self, action: Action) -> Action:
         """Return the action, or its refusal if a gate is closed."""
@@ -36,6 +39,8 @@ class Gates:
             return action
         if self.paused:
             return Action(REFUSE, action.node, Reason.PAUSED, refused=action.kind, detail=self.paused)
+        if self.new_cluster:
+            return Action(REFUSE, action.node, Reason.NEW_CLUSTER, refused=action.kind, detail=_NOT_THE_KNOWN_CLUSTER)
         if self.pending_change:
             return Action(REFUSE, action.node, Reason.UNKNOWN, refused=action.kind, detail=self.pending_change)
         # A disconnected node may just have restarted, so it gets a second attempt, unless that requires a rejoin. After

@@ -45,7 +45,11 @@ def plan(
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     connects = _connect_actions(discovery, observation, policy, rules, members - leaving)
     linked = without_links(connects, observation, rules)
-    doubts = (*_blockers(discovery, observation, policy), *not_whole(observation, rules))
+    doubts = (
+        *filter(None, [gates.new_cluster]),
+        *_blockers(discovery, observation, policy),
+        *not_whole(observation, rules),
+    )
     actions = tuple(rules.with_operations(map(gates.check, (*prunes, *linked)), observation))
     return Plan(actions, islands(observation.views, members), doubts, rules.stages)
 
@@ -85,6 +89,7 @@ def _connect_actions(
 def _blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
     if observation.member_table and observation.member_table.doubt:
         yield observation.member_table.doubt
+    yield from observation.member_table.faults if observation.member_table else ()
     if not discovery.nodes and (observation.members or not policy.allow_empty):
         yield (
             "the discovery is empty: the source lists no nodes, so the cluster is not reported as whole. Check the "

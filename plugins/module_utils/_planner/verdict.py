@@ -43,6 +43,8 @@ def verdicts(
 
 def _is_partitioned(observation: Observation, plan: Plan) -> bool:
     """Return True if members report a partition, or their member lists disagree."""
+    if observation.member_table and observation.member_table.parted:
+        return True
     return any(table.partitions for table in observation.tables.values()) or any(
         action.reason == Reason.PARTITIONED for action in plan.refusals
     )

@@ -144,6 +144,7 @@ class Reconciler:
         if may_change:
             self._state.table.resolve_intent(self._is_settled_in(draft.observation), draft.observation.member_table)
         self._read_claims(draft, exact=may_change or (mode is Mode.CHECK and bool(draft.plan.prunes)))
+        self._state.cluster.record(draft.observation.member_table, may_replace=mode is Mode.APPLY)
         final = self._decide(draft.discovery, draft.earlier, draft.observation)
         if mode is Mode.CHECK:
             self.record.predict(final.plan, self.driver.preparation)
@@ -200,6 +201,7 @@ class Reconciler:
             paused=state.pause.reason(),
             pending_change=state.table.pending_change(self._is_settled_in(observation)),
             recent_connects=self._executor.recent_connects() if is_final else {},
+            new_cluster=state.cluster.mismatch(observation.member_table),
         )
         pruned, absence = state.prune_budget.spent(), state.absence.evidence(state.claims.found)
         planned = plan(discovery, observation, self._policy, self.driver.rules, earlier, pruned, absence, gates)
@@ -307,6 +309,7 @@ class Reconciler:
         if observation.member_table:
             is_over = bool(outcomes) and not _has_unknown(outcomes)
             self._state.table.record_added(observation.member_table, lambda entry: entry.name in pending, is_over)
+            self._state.cluster.record(observation.member_table, may_replace=True)
         return self._decide(discovery, earlier, observation).plan
 
     def _report_state(self) -> None:

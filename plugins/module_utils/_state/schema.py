@@ -69,6 +69,13 @@ class LastVerdict(NamedTuple):
     at: float
 
 
+class KnownCluster(NamedTuple):
+    """A cluster with a member table. ``id``: empty if unknown. ``members``: maps member IDs to names."""
+
+    id: str
+    members: Mapping[str, str]
+
+
 @dataclass
 class State:
     """Everything that is stored about a topology between runs. Times are monotonic seconds, except in ``pause``.
@@ -87,6 +94,7 @@ class State:
     ``known``: maps member IDs to their names in the source.
     ``ran``: the time of the last run, whatever its outcome.
     ``began``: the time of the first run, or None if an older version of the collection created the file.
+    ``cluster``: the cluster that the topology manages, if its driver can create one.
     """
 
     topology: str = ""
@@ -105,6 +113,7 @@ class State:
     ran: Optional[float] = None
     unlisted: Dict[str, Unlisted] = field(default_factory=dict)
     began: Optional[float] = None
+    cluster: Optional[KnownCluster] = None
 
     def forget_looks(self) -> None:
         """Reset all absence counts, but keep the finding that the source returns samples."""
@@ -120,6 +129,7 @@ class State:
         self.intent = own.intent or self.intent
         self.ours |= own.ours
         self.known = {**self.known, **own.known}
+        self.cluster = self.cluster or own.cluster
 
 
 def encoded(state: State, now: Moment) -> bytes:
@@ -165,6 +175,7 @@ def encoded(state: State, now: Moment) -> bytes:
         "ran": None if state.ran is None else ago(state.ran),
         "unlisted": state.unlisted,
         "began": None if state.began is None else ago(state.began),
+        "cluster": state.cluster,
     }
     return json.dumps(content, separators=(",", ":")).encode()
 
@@ -222,7 +233,18 @@ def _decode_state(found: Mapping[str, Any], now: Moment) -> State:
             for name, (looks, off) in found.get("unlisted", {}).items()
         },
         None if began is None else at(began),
+        _decode_cluster(found),
     )
+
+
+def _decode_cluster(found: Mapping[str, Any]) -> Optional[KnownCluster]:
+    """Older versions stored no cluster, but stored its members as ``known``. One member alone may be an empty node."""
+    members = found.get("known", {})
+    cluster = found.get("cluster", ("", members) if len(members) > 1 else None)
+    if cluster is None:
+        return None
+    cluster_id, members = cluster
+    return KnownCluster(str(cluster_id), {str(member_id): str(name) for member_id, name in members.items()})
 
 
 def _decode_intent(found: Sequence[Any], at: Callable[[Any], float]) -> Intent:

@@ -15,6 +15,7 @@ from .claims import ForeignClaims, ReadClaims, read_claims
 from .clock import Moment, now, utc
 from .directory import StateError, folder_of
 from .intents import TableState
+from .known_cluster import ClusterIdentity
 from .lock import ClusterLock
 from .pause import PauseSwitch
 from .prune_budget import PruneBudget
@@ -59,6 +60,7 @@ class TopologyState:
         self.prune_budget = PruneBudget(self.store)
         self.run_log = RunLog(self.store)
         self.table = TableState(self.store)
+        self.cluster = ClusterIdentity(self.store, topology.policy.allow_new_cluster)
         self._retries_file = file is not None
 
     @property

@@ -163,6 +163,7 @@ REASONS: dict[str, str] = {
     Reason.MIN_NODES: "too few members would be left, so none goes",
     Reason.MIN_TOLERANCE: "too few more members could fail without it",
     Reason.MISSING: "the link is missing",
+    Reason.NEW_CLUSTER: "this is not the cluster that earlier runs saw",
     Reason.NO_ANSWER: "it accepts no call, or no member answers that could do it",
     Reason.NO_MEMORY: "members of such a cluster are removed only by runs that have a memory",
     Reason.NO_QUORUM: "most voters do not agree, or would not without it",

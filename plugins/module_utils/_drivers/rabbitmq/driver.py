@@ -33,7 +33,7 @@ from .view import RabbitQuery
 OPTIONS = DriverOptions(
     {**BEAM, "grow": Option("bool", default=False)},
     erlang_names=True,
-    policy=("accept_loss", "drain", "min_tolerance", "silent_is_dead"),
+    policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead"),
     keeps_table=True,
     check_source=check_source,
     check_nodes=check_nodes,

@@ -1,0 +1,87 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests that a new cluster does not replace the one that the state knows without the operator's consent."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import RUNS, Entry, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.known_cluster import ClusterIdentity
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+
+TOPOLOGY = {"topology": "mq", "strategy": "static", "config": {"nodes": ["rabbit@a"]}, "driver": "rabbitmq"}
+
+
+def table(members: str, cluster_id: str | None = "", **fields: Any) -> MemberTable:
+    entries = tuple(Entry(f"node-{member}", member, RUNS) for member in members)
+    return MemberTable("system", entries, cluster_id=cluster_id, **{"established": len(members) > 1, **fields})
+
+
+def identity(directory: Path, **policy: bool) -> ClusterIdentity:
+    """Open the state directory again, as a new run does."""
+    return open_state(topology_of({**TOPOLOGY, "policy": policy}), str(directory)).cluster
+
+
+@pytest.mark.parametrize(
+    ("known", "seen", "is_new"),
+    [
+        (table("abc", "one"), table("d", "two"), True),
+        (table("abc", "one"), table("abc", "two"), True),
+        (table("abc", "one"), table("a", "one"), False),
+        (table("abc", "one"), table("def", "one"), False),
+        (table("abc", "one"), table("cde"), False),
+        (table("abc"), table("de"), True),
+        (table("abc"), table("a"), True),
+        (table("abc"), table("a", established=True), False),
+        (table("a", established=True), table("a"), False),
+        (table("a", "one"), table("b", "two"), False),
+        (table("abc", None), table("de", None), False),
+    ],
+    ids=[
+        "empty node",
+        "same names and another id",
+        "shrunk by hand",
+        "all members replaced one by one",
+        "no id and a common member",
+        "no id and no common member",
+        "no id and a member without its disk",
+        "no id and a survivor with data",
+        "no id and a single node whose queues are empty",
+        "an empty node was no cluster",
+        "driver that creates no clusters",
+    ],
+)
+def test_cluster_is_recognised_by_its_id_or_members(
+    tmp_path: Path, known: MemberTable, seen: MemberTable, is_new: bool
+) -> None:
+    identity(tmp_path).record(known, may_replace=False)
+    identity(tmp_path).record(seen, may_replace=True)
+    assert bool(identity(tmp_path).mismatch(seen)) == is_new
+
+
+def test_only_a_real_run_with_consent_replaces_the_known_cluster(tmp_path: Path) -> None:
+    old, new = table("abc", "one"), table("de", "two")
+    identity(tmp_path).record(old, may_replace=True)
+    assert not identity(tmp_path, allow_new_cluster=True).mismatch(new)
+    identity(tmp_path, allow_new_cluster=True).record(new, may_replace=False)
+    message = str(identity(tmp_path).mismatch(new))
+    assert all(fact in message for fact in ("node-a, node-b, node-c", "node-d", "policy.allow_new_cluster"))
+    identity(tmp_path, allow_new_cluster=True).record(new, may_replace=True)
+    assert not identity(tmp_path).mismatch(new)
+    assert identity(tmp_path).mismatch(old)
+
+
+def test_state_of_an_older_version_knows_the_cluster_by_its_members(tmp_path: Path) -> None:
+    open_state(topology_of(TOPOLOGY), str(tmp_path)).table.record_identities(table("abc"), {"node-a", "node-b"})
+    (file,) = tmp_path.glob("*/state.json")
+    file.write_text(json.dumps({key: value for key, value in json.loads(file.read_text()).items() if key != "cluster"}))
+    # A run records the members that it observes before it plans.
+    open_state(topology_of(TOPOLOGY), str(tmp_path)).table.record_identities(table("d", "two"), {"node-d"})
+    assert identity(tmp_path).mismatch(table("d", "two"))
+    assert not identity(tmp_path).mismatch(table("abc", "one"))
