@@ -4,12 +4,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - Modules and playbooks - ``-vvv`` prints a debug log of what was discovered, observed and decided.
-  - Strategy ``kubernetes`` - the topologies of one process share a connection to each API server, and the token of a credential plugin.
-  - Strategy ``kubernetes`` - a long list of pods takes less time and memory. A kubeconfig with a token is read without the library ``kubernetes``.
+  - >-
+    Strategy ``kubernetes`` - topologies in one process share API connections and credential plugin tokens. A kubeconfig
+    with a token is read without the ``kubernetes`` library.
 bugfixes:
-  - Playbooks - AWX gets the job's artifacts also when every topology fails.
-  - Playbooks - a fleet with more members than the process may have open files no longer reports healthy members as unreachable.
-  - Memory - a node that another topology lists is no longer pruned when the folder of the memory cannot be listed for a moment.
-  - Playbooks - a colour that is set to nothing, such as ``ANSIBLE_COLOR_OK=``, no longer fails the table.
-  - Playbooks - the failure of one topology is no longer printed into the middle of the table.
-  - Playbooks - under AWX, a long table comes in events short enough for the page of the job to show them whole.
+  - Playbooks - AWX receives the job's artifacts even if every topology fails, and shows long tables in full.
+  - Playbooks - large fleets stay within the limit on open files, so healthy members are not reported as unreachable.
+  - State directory - a node that another topology lists is kept while the state directory cannot be listed.
+  - >-
+    Playbooks - an empty colour setting, such as ``ANSIBLE_COLOR_OK=``, is accepted, and failures are printed outside
+    the table.

@@ -3,21 +3,28 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 major_changes:
-  - Memory - the runs of a topology know of those before them. ``max_prune`` counts what any run pruned within 5 minutes, ``absent_for`` counts
-    over runs, so that a timer's runs prune live members with ``dns`` and ``dns_srv`` too, and one run changes a cluster at a time. The option
-    ``memory`` names its folder.
+  - >-
+    State directory - the runs of a topology share state in the directory that ``memory`` names. ``max_prune`` counts
+    the removals of all runs within 5 minutes, and only one run changes a cluster at a time. ``absent_for`` counts
+    across runs, so scheduled runs also remove live members with the ``dns`` and ``dns_srv`` strategies.
 minor_changes:
-  - Memory - ``membership_pause`` and the playbook ``pause`` let no run change a cluster for a time, and so does the topology's key ``paused_until``.
-  - Memory - a node that was pruned and is back is told as ``came_back``, with the way to keep it out, and ``on_leave`` is not called again.
-  - Memory - a node that joins before its source lists it is missing since a run has first seen it in the cluster, and not since the first run.
-    So is a new server under the name of one that was pruned.
-    A list that is empty for a time ages no absence.
-  - Memory - with ``etcd``, the member of a server that was set up anew under its old name counts as missing, although the source lists that name.
-  - Memory - nodes that another topology of the same cluster lists are not pruned (``claimed``), also while the source of that topology fails or
-    can only be read in part, and while its file in the memory is damaged. They can be pruned once that topology itself would let them go, and an
-    hour after the last run of one that was edited.
-  - Memory - a disk that is full for a moment costs no pause and nothing else but the count of absences, and a loop tells of it as the event ``memory``
-    and tries again.
-  - Policy - ``protect`` names members that are never pruned.
-  - Role schedule - runs by systemd and cron have a memory, and those in Kubernetes and AWX one in what ``schedule_memory_claim`` and
-    ``schedule_memory_path`` name.
+  - >-
+    State directory - the module ``membership_pause``, the playbook ``pause`` and the topology key ``paused_until``
+    suspend all changes for a time.
+  - >-
+    State directory - a removed node that returns causes the event ``came_back``, and ``on_leave`` is not called for it
+    again.
+  - >-
+    State directory - ``absent_for`` starts when a run first sees the unlisted node in the cluster. Empty discoveries do
+    not count towards it.
+  - Driver ``etcd`` - if a server is reinstalled under its old name at a new address, its old member counts as unlisted.
+  - >-
+    State directory - a node that another topology of the same cluster lists is not removed (``claimed``), even while
+    that topology's source or state file is unreadable. After you edit a topology, its old claims last for an hour.
+  - >-
+    State directory - a full disk restarts the ``absent_for`` timers but keeps a pause in force. A loop reports the
+    event ``memory`` and retries.
+  - Policy - ``protect`` names members that are never removed.
+  - >-
+    Role ``schedule`` - systemd and cron schedules have a state directory. Set ``schedule_memory_claim`` to give one to
+    Kubernetes schedules, and ``schedule_memory_path`` for AWX.

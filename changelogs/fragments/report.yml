@@ -4,5 +4,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - >-
-    Role ``report``, module ``report_files`` - write an HTML page that shows all topologies, and metrics for Prometheus. There are example alerts and a
-    dashboard for Grafana.
+    Role ``report`` and module ``report_files`` - write an HTML status page and Prometheus metrics. Example alerts and a
+    Grafana dashboard are included.

@@ -4,8 +4,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - >-
-    Role ``schedule`` - has topologies converged again and again, by systemd, cron, a Kubernetes CronJob or Deployment, or AWX.
-    ``schedule_state=absent`` removes everything that it made, and nothing else.
+    Role ``schedule`` - runs ``converge`` regularly with systemd, cron, a Kubernetes CronJob or Deployment, or AWX.
+    ``schedule_state=absent`` removes only what the role created.
   - >-
-    Event source ``membership`` - reports to Event-Driven Ansible which nodes joined and left a source. The rulebooks ``heal`` and ``heal_job`` converge the
-    topology that has changed, one run at a time for each, so that one that hangs holds up no other.
+    Event source ``membership`` - reports nodes that join or leave a source to Event-Driven Ansible. The rulebooks
+    ``heal`` and ``heal_job`` converge the affected topology without blocking the others.

@@ -4,18 +4,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - >-
-    Strategy ``kubernetes`` - reads EndpointSlices, Endpoints or Pods, and a kubeconfig as ``kubectl`` reads it. Before a prune it also asks whether the pod
-    still runs. With ``mode: hostname`` a pod that waits for its address is a node that is not ready.
+    Strategy ``kubernetes`` - reads EndpointSlices, Endpoints or Pods, and checks before a removal that the pod is not
+    running. With ``mode: hostname``, a pod that is waiting for an address counts as not ready.
   - >-
-    Strategies ``dns``, ``dns_srv``, ``kubernetes_dns`` and ``kubernetes_dns_srv`` - read address and service records. A live member has to be missing for
-    five minutes before it is pruned, since an answer may be a sample of the list, or lack a pod that is not ready (``policy.absent_for``).
-    An answer that has expired, and of which the cache says so, counts as none; one whose time to live shows that it may have expired confirms no prune.
+    Strategies ``dns``, ``dns_srv``, ``kubernetes_dns`` and ``kubernetes_dns_srv`` - read address and SRV records. A
+    live member is removed only after it has been unlisted for five minutes (``policy.absent_for``), because DNS answers
+    can be incomplete. Expired answers from a cache never confirm a removal.
   - >-
-    Strategies ``gossip``, ``local_epmd``, ``erlang_hosts``, ``rancher`` and ``static`` - cover the other strategies of libcluster. ``static`` takes nodes
-    from any other source, with recipes for an inventory group, a lookup, PostgreSQL, EC2 and Consul.
+    Strategies ``gossip``, ``local_epmd``, ``erlang_hosts``, ``rancher`` and ``static`` - match the remaining strategies
+    of libcluster. ``static`` has recipes for an inventory group, a lookup, PostgreSQL, EC2 and Consul.
   - >-
-    Nodes have a ``port`` (``node_port`` in the inventory). ``static`` takes ``host:port``, ``[v6]:port``, URLs and a string as in ``ETCDCTL_ENDPOINTS``, and
-    ``kubernetes`` takes ``port_name``. A port in ``driver_config`` overrides that of a node. ``nodes_info`` and the lookup split a listed port off
-    the ``address`` and off an Erlang name, unless ``config.verbatim`` is true.
+    Strategies - nodes have a ``port`` (``node_port`` in the inventory). ``static`` accepts ``host:port``,
+    ``[v6]:port``, URLs and the format of ``ETCDCTL_ENDPOINTS``, and ``kubernetes`` has the option ``port_name``. A port
+    in ``driver_config`` overrides a node's port.
   - >-
-    Driver ``etcd`` - several members may share a host. An ``_etcd-client`` SRV record gives the client port, and an ``_etcd-server`` record the peer port.
+    Module ``nodes_info`` and lookup ``nodes`` - split a listed port off the ``address`` and off an Erlang node name.
+    Set ``config.verbatim`` to true to keep them as written.
+  - >-
+    Driver ``etcd`` - several members may share a host. An ``_etcd-client`` SRV record gives the client port, and an
+    ``_etcd-server`` record gives the peer port.

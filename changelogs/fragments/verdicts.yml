@@ -4,11 +4,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - >-
-    Modules ``membership`` and ``membership_info`` - ``verdict`` describes a topology in one word, such as ``whole``, ``split`` or ``discovery_failed``.
-    ``fail_on`` lists the verdicts that make a run fail, and ``on_verdict`` of the role ``converge`` names a task file for changes.
+    Modules ``membership`` and ``membership_info`` - ``verdict`` describes a topology in one word, such as ``whole``,
+    ``split`` or ``discovery_failed``. ``fail_on`` lists the verdicts that fail a run, and the hook ``on_verdict`` runs
+    when the verdict changes.
+  - Playbooks ``converge`` and ``status`` - end with a table of all topologies. ``-v`` adds a diagram of each cluster.
   - >-
-    Playbooks ``selfheal.cluster.converge`` and ``selfheal.cluster.status`` - end with one table of all topologies. With ``-v`` they also show a picture of
-    each cluster.
-  - >-
-    Playbook ``selfheal.cluster.check`` - shows one line for each topology to monitors. It ends with 0 if all are whole, with 2 if one is not, and with 4 if
-    the state of one is unknown.
+    Playbook ``check`` - prints one line for each topology. It exits with 0 if all are whole, 2 if one is not, and 4 if
+    one could not be read.

@@ -3,45 +3,54 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 sections:
-  - title: Start here
+  - title: Getting started
     toctree:
       - quickstart
       - topologies
-      - values
+      - choosing_a_driver
       - coming_from_libcluster
-  - title: When something is wrong
+  - title: Safety
     toctree:
-      - troubleshooting
-      - glossary
-  - title: Sources and policy
-    toctree:
-      - strategies
-      - kubernetes_rbac
-      - recipes
       - policy
       - memory
       - faults
-  - title: Drivers, and tasks of your own
+  - title: Sources
+    toctree:
+      - strategies
+      - kubernetes
+      - kubernetes_rbac
+      - recipes
+      - inventory
+  - title: Drivers
     toctree:
       - erlang
       - elixir
-      - ejabberd
-      - etcd
       - rabbitmq
+      - etcd
+      - ejabberd
       - exec
       - role
-  - title: Running continuously
+  - title: Scheduling
     toctree:
       - schedule
       - schedule_kubernetes
       - loop
-      - monitoring
-      - report
       - awx
       - events
-  - title: Internals
+  - title: Operating
     toctree:
-      - performance
+      - troubleshooting
+      - monitoring
+      - report
+  - title: Reference
+    toctree:
+      - glossary
+      - values
+      - stability
       - versions
+      - performance
+  - title: Developing
+    toctree:
       - architecture
       - extending
+      - testing

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each command that the documentation shows: its program has the options, and what it names is there.
+"""Every shell command in the docs uses options, files and targets that exist.
 
-A program that is not known here fails; no command is passed over.
+A command whose program has no entry in PROGRAMS fails.
 """
 
 from __future__ import annotations
@@ -24,11 +24,10 @@ import yaml
 from ansible.cli import CLI
 from ansible.cli.adhoc import AdHocCLI
 from ansible.cli.galaxy import GalaxyCLI
-from ansible.cli.inventory import InventoryCLI
 from ansible.cli.playbook import PlaybookCLI
 
 from tests.harness.docs import checks
-from tests.harness.docs.code_blocks import SHELL, Block, all_blocks
+from tests.harness.docs.code_blocks import GUIDES, SHELL, Block, all_blocks
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
 
@@ -38,12 +37,14 @@ _ROLES = ("converge", "report", "schedule")
 _PREFIX = "selfheal.cluster."
 
 
-class Shown:
-    """The page of a block, for what its commands name."""
+class PageFiles:
+    """The files that a block's commands may refer to: those that its page shows, or names in docs/examples."""
 
     def __init__(self, block: Block) -> None:
-        of_page = [other.file for other in all_blocks() if other.page == block.page]
-        self._files = {*of_page, "app.cluster.yml", "more.cluster.yml"}
+        on_page = [other.file for other in all_blocks() if other.page == block.page]
+        text = (GUIDES / block.page if block.page.endswith(".rst") else ROOT / block.page).read_text()
+        examples = [file.name for path in re.findall(r"docs/examples/\w+", text) for file in (ROOT / path).iterdir()]
+        self._files = {*on_page, *examples, "app.cluster.yml"}
 
     def has(self, file: str) -> bool:
         return file in self._files
@@ -56,23 +57,23 @@ def _parsed(cli: CLI, words: list[str]) -> argparse.Namespace:
     return given
 
 
-def _playbook(words: list[str], shown: Shown) -> None:
+def _playbook(words: list[str], files: PageFiles) -> None:
     cli = PlaybookCLI(words)
     given = _parsed(cli, words)
     read_by_playbooks = ""
     for playbook in given.args:
         file = ROOT / "playbooks" / f"{playbook[len(_PREFIX) :]}.yml"
-        assert file.exists() if playbook.startswith(_PREFIX) else shown.has(playbook), playbook
+        assert file.exists() if playbook.startswith(_PREFIX) else files.has(playbook), playbook
         read_by_playbooks += file.read_text() if file.exists() else ""
     for inventory in given.inventory or ():
-        assert shown.has(inventory), inventory
+        assert files.has(inventory), inventory
     for variables in given.extra_vars or ():
-        _variables(variables, shown, read_by_playbooks)
+        _variables(variables, files, read_by_playbooks)
 
 
-def _variables(given: str, shown: Shown, read_by_playbooks: str) -> None:
+def _variables(given: str, files: PageFiles, read_by_playbooks: str) -> None:
     if given.startswith("@"):
-        assert shown.has(Path(given[1:]).name), given
+        assert files.has(Path(given[1:]).name), given
         return
     pairs = json.loads(given) if given.startswith("{") else dict([given.split("=", 1)])
     for name, value in pairs.items():
@@ -89,110 +90,110 @@ def _role_options(role: str) -> frozenset[str]:
     return frozenset().union(*(entry["options"] for entry in specs.values()))
 
 
-def _inventory(words: list[str], shown: Shown) -> None:
-    cli = InventoryCLI(words)
-    assert all(shown.has(file) for file in _parsed(cli, words).inventory)
-
-
-def _galaxy(words: list[str], shown: Shown) -> None:
+def _galaxy(words: list[str], files: PageFiles) -> None:
     cli = GalaxyCLI(words)
     bundle = (ROOT / "scripts" / "bundle-parts").read_text()
     for collection in _parsed(cli, words).args:
         assert collection == "." or collection.partition(":")[0] in bundle, (
-            f"{collection} is not one of those of the tests"
+            f"{collection} is not installed for the tests"
         )
 
 
-def _ad_hoc(words: list[str], shown: Shown) -> None:
+def _ad_hoc(words: list[str], files: PageFiles) -> None:
     cli = AdHocCLI(words)
     module = _parsed(cli, words).module_name
     assert (ROOT / "plugins" / "modules" / f"{module[len(_PREFIX) :]}.py").exists(), module
 
 
-def _rulebook(words: list[str], shown: Shown) -> None:
+def _rulebook(words: list[str], files: PageFiles) -> None:
     _has_options(EDA / "ansible-rulebook", words)
     rulebook = words[words.index("--rulebook") + 1]
     file = ROOT / "extensions" / "eda" / "rulebooks" / f"{rulebook[len(_PREFIX) :]}.yml"
-    assert file.exists() if rulebook.startswith(_PREFIX) else shown.has(rulebook), rulebook
+    assert file.exists() if rulebook.startswith(_PREFIX) else files.has(rulebook), rulebook
 
 
-def _builder(words: list[str], shown: Shown) -> None:
+def _builder(words: list[str], files: PageFiles) -> None:
     _has_options(_BIN / "ansible-builder", words, words[1])
-    assert shown.has(words[words.index("--file") + 1])
+    assert files.has(words[words.index("--file") + 1])
 
 
 def _has_options(program: Path, words: list[str], *subcommand: str) -> None:
-    helped = subprocess.run([program, *subcommand, "--help"], capture_output=True, text=True, check=True).stdout
+    help_text = subprocess.run([program, *subcommand, "--help"], capture_output=True, text=True, check=True).stdout
     for word in words:
-        assert not word.startswith("-") or re.search(rf"(?<![\w-]){word}\b", helped), f"{program.name} has no {word}"
+        assert not word.startswith("-") or re.search(rf"(?<![\w-]){word}\b", help_text), f"{program.name} has no {word}"
 
 
-def _make(words: list[str], shown: Shown) -> None:
+def _make(words: list[str], files: PageFiles) -> None:
     targets = re.findall(r"^([a-z]+):", (ROOT / "Makefile").read_text(), flags=re.MULTILINE)
     wrong = [word for word in words[1:] if word not in targets and "=" not in word]
     assert not wrong, f"make has no {wrong}"
 
 
-def _pip(words: list[str], shown: Shown) -> None:
+def _pip(words: list[str], files: PageFiles) -> None:
     assert words[1] == "install"
     lists = ("meta/ee-requirements.txt", "tests/requirements.txt", "tests/requirements-eda.txt")
     known = "".join((ROOT / file).read_text() for file in lists)
     for library in words[2:]:
-        assert re.search(rf"(?<![\w-]){re.escape(library)}(?![\w-])", known), f"{library} is not one that the tests use"
+        assert re.search(rf"(?<![\w-]){re.escape(library)}(?![\w-])", known), (
+            f"{library} is not installed for the tests"
+        )
 
 
-def _apt_get(words: list[str], shown: Shown) -> None:
+def _apt_get(words: list[str], files: PageFiles) -> None:
     assert words[1:4] == ["apt-get", "install", "--yes"], words
     known = (ROOT / "scripts" / "setup").read_text()
     for package in words[4:]:
         assert package.replace("python3-venv", "-venv") in known, f"scripts/setup does not know {package}"
 
 
-def _units(words: list[str], shown: Shown) -> None:
+def _units(words: list[str], files: PageFiles) -> None:
     made = (ROOT / "roles" / "schedule").rglob("*")
     suffix = words[-1].partition(".")[2]
     assert any(f".{suffix}" in file.read_text() for file in made if file.suffix == ".yml"), words
 
 
-def _script(words: list[str], shown: Shown) -> None:
+def _script(words: list[str], files: PageFiles) -> None:
     assert (ROOT / words[0]).exists()
     for word in words[1:]:
-        assert word.startswith("-") or (ROOT / word).exists() or shown.has(word), word
+        assert word.startswith("-") or (ROOT / word).exists() or _is_added_by_example(word), word
 
 
-def _nox(words: list[str], shown: Shown) -> None:
+def _is_added_by_example(path: str) -> bool:
+    return any(f"+++ b/{path}\n" in patch.read_text() for patch in (ROOT / "docs" / "examples").glob("*/*.patch"))
+
+
+def _nox(words: list[str], files: PageFiles) -> None:
     sessions = (ROOT / "noxfile.py").read_text() + (ROOT / "antsibull-nox.toml").read_text().replace("_", "-")
     for session in words[words.index("-s") + 1 :] if "-s" in words else ():
         assert re.sub(r"-2\.\d+$", "-{core}", session) in sessions, f"nox has no session {session}"
 
 
-def _mix(words: list[str], shown: Shown) -> None:
+def _mix(words: list[str], files: PageFiles) -> None:
     assert words == ["mix", "release"]
-    assert shown.has("mix.exs")
+    assert files.has("mix.exs")
 
 
-def _release(words: list[str], shown: Shown) -> None:
+def _release(words: list[str], files: PageFiles) -> None:
     assert words[0] == "_build/prod/rel/chat/bin/chat"
     assert words[1] in ("start", "rpc")
 
 
-def _runs_a_job_of_cron(words: list[str], shown: Shown) -> None:
-    """Its path is one that the role makes of schedule_name."""
+def _cron_script(words: list[str], files: PageFiles) -> None:
+    """Check the path of the script that the schedule role installs for cron."""
     assert words == ["/etc/selfheal/selfheal/run"]
     assert "/etc/selfheal/" in (ROOT / "roles" / "schedule" / "vars" / "main.yml").read_text()
 
 
-def _plain(words: list[str], shown: Shown) -> None:
-    """A program of every Debian, a builtin of the shell, or git."""
-    builtins = (".", "cd", "export", "wait", "deactivate")  # the last one is of a Python environment
+def _standard_program(words: list[str], files: PageFiles) -> None:
+    """Check that the program is installed or is a shell builtin."""
+    builtins = (".", "cd", "export", "wait", "deactivate")  # deactivate comes from a virtual environment
     assert words[0] in builtins or shutil.which(words[0]), words
 
 
-PROGRAMS: dict[str, Callable[[list[str], Shown], None]] = {
+PROGRAMS: dict[str, Callable[[list[str], PageFiles], None]] = {
     "ansible": _ad_hoc,
     "ansible-builder": _builder,
     "ansible-galaxy": _galaxy,
-    "ansible-inventory": _inventory,
     "ansible-playbook": _playbook,
     "ansible-rulebook": _rulebook,
     "chat": _release,
@@ -201,18 +202,17 @@ PROGRAMS: dict[str, Callable[[list[str], Shown], None]] = {
     "nox": _nox,
     "pip": _pip,
     "sudo": _apt_get,
-    "systemctl": _units,
     "journalctl": _units,
     "test": _script,
-    "run": _runs_a_job_of_cron,
-    # Not on the machine of the tests; there is nothing of ours in these words
-    "podman": lambda words, shown: None,
+    "run": _cron_script,
+    # podman is not installed for the tests, and its arguments name nothing from this collection.
+    "podman": lambda words, files: None,
     **dict.fromkeys(
         (
             *(".", "cat", "cd", "deactivate", "echo", "epmd", "erl", "export", "git", "kill", "mkdir", "printf"),
-            *("python3", "rm", "tail", "wait"),
+            *("python3", "rm", "sed", "wait"),
         ),
-        _plain,
+        _standard_program,
     ),
 }
 
@@ -232,14 +232,14 @@ def commands(text: str) -> Iterator[list[str]]:
 
 
 @pytest.mark.parametrize("block", [block for block in all_blocks() if block.language in SHELL], ids=str)
-def test_its_commands(block: Block) -> None:
-    shown = Shown(block)
+def test_shell_block_is_valid(block: Block) -> None:
+    files = PageFiles(block)
     found = list(commands(block.text))
     assert found, block
     for words in found:
         program = words[0].rsplit("/", 1)[-1] if "/" in words[0] else words[0]
-        assert program in PROGRAMS, f"{block}: nobody knows how to check {words}"
-        PROGRAMS[program](words, shown)
+        assert program in PROGRAMS, f"{block}: PROGRAMS has no check for {words}"
+        PROGRAMS[program](words, files)
 
 
 @pytest.mark.parametrize(
@@ -255,6 +255,6 @@ def test_its_commands(block: Block) -> None:
         "scripts/test tests/nowhere",
     ],
 )
-def test_a_wrong_one_is_found(command: str) -> None:
+def test_invalid_command_is_rejected(command: str) -> None:
     with pytest.raises((AssertionError, SystemExit, ValueError)):
-        test_its_commands(Block("policy.rst", 1, "shell", command))
+        test_shell_block_is_valid(Block("policy.rst", 1, "shell", command))

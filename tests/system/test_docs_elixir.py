@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page about Elixir, word by word: its release is built, started three times and made a cluster.
+"""Follows the Elixir guide: builds its release, starts three nodes, and converges them.
 
-Addresses and the path of the cookie are other ones. There is no hex.pm, so a node makes the calls of libcluster and of
-dns_cluster itself.
+The addresses and the cookie path are replaced. libcluster and dns_cluster cannot be installed without hex.pm, so one
+node makes their connect calls itself.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ spawn(fn ->
   end
 end)
 """
-"""What dns_cluster does every 5 seconds, and what libcluster does, with these names as their source's list."""
+"""Elixir code that keeps connecting to the given names, as dns_cluster and libcluster do."""
 WATCH = """
 spawn(fn ->
   Process.register(self(), :watch)
@@ -59,25 +59,25 @@ LOST = "send(:watch, {:read, self()}); receive do {:lost, names} -> IO.inspect(n
 
 
 class Page:
-    """Its blocks for these addresses, and the folder where they are followed."""
+    """The guide's files and commands, adapted to a test directory and loopback addresses."""
 
-    def __init__(self, place: Path, addresses: Sequence[str]) -> None:
-        self._place = place
+    def __init__(self, directory: Path, addresses: Sequence[str]) -> None:
+        self._directory = directory
         self._addresses = addresses
         self._blocks = guide("elixir")
-        self._cookie = place / "cookie"
+        self._cookie = directory / "cookie"
         self._cookie.write_text(COOKIE)
-        self._environment = {**os.environ, "HOME": str(place), "LC_ALL": "C.UTF-8"}
+        self._environment = {**os.environ, "HOME": str(directory), "LC_ALL": "C.UTF-8"}
         for block in self._blocks:
             if block.file:
-                file = place / block.file
+                file = directory / block.file
                 file.parent.mkdir(parents=True, exist_ok=True)
-                file.write_text(self._here(block.content))
+                file.write_text(self._localized(block.content))
 
     def commands(self, text: str) -> str:
-        """The block of commands that has this text."""
+        """Return the shell block that contains the text."""
         (found,) = [block for block in self._blocks if block.language in SHELL and text in block.text]
-        return self._here(found.text)
+        return self._localized(found.text)
 
     def run(self, script: str) -> str:
         done = self._shell(script)
@@ -86,15 +86,15 @@ class Page:
 
     @contextmanager
     def node(self, address: str) -> Iterator[None]:
-        """The release as it is started on the machine of this address, until it is killed."""
+        """Run the release on this address, and kill it on exit."""
         script = self.commands(START).replace(self._addresses[0], address)
-        nowhere = subprocess.DEVNULL
+        devnull = subprocess.DEVNULL
         with subprocess.Popen(
             ["bash", "-ec", script],
-            cwd=self._place,
+            cwd=self._directory,
             env=self._environment,
-            stdin=nowhere,
-            stdout=nowhere,
+            stdin=devnull,
+            stdout=devnull,
             start_new_session=True,
         ) as release:
             try:
@@ -103,12 +103,12 @@ class Page:
                 os.killpg(release.pid, signal.SIGKILL)
 
     def rpc(self, address: str, code: str = "IO.inspect(Node.list())") -> str:
-        """What a node prints; by default the command of the page."""
+        """Evaluate Elixir code on a node and return its output."""
         exports = self.commands(START).splitlines()[0].replace(self._addresses[0], address)
         command = re.sub(r"rpc .*", r'rpc "$CODE"', self.commands(RPC))
         return self.run(f"CODE=$(cat <<'END'\n{code}\nEND\n)\n{exports}\n{command}")
 
-    def answers(self, address: str) -> bool:
+    def responds(self, address: str) -> bool:
         exports = self.commands(START).splitlines()[0].replace(self._addresses[0], address)
         return self._shell(f"{exports}\n{self.commands(RPC)}").returncode == 0
 
@@ -118,10 +118,10 @@ class Page:
     def _shell(self, script: str) -> subprocess.CompletedProcess[str]:
         command = ["bash", "-ec", script]
         return subprocess.run(
-            command, cwd=self._place, env=self._environment, text=True, capture_output=True, check=False
+            command, cwd=self._directory, env=self._environment, text=True, capture_output=True, check=False
         )
 
-    def _here(self, text: str) -> str:
+    def _localized(self, text: str) -> str:
         for number, address in enumerate(self._addresses, start=1):
             text = text.replace(f"10.0.0.{number}", address)
         return text.replace("/etc/chat/cookie", str(self._cookie))
@@ -129,7 +129,7 @@ class Page:
 
 @pytest.mark.extended
 @pytest.mark.timeout(1800)
-def test_word_by_word(ansible: Ansible, tmp_path: Path) -> None:
+def test_documented_release_forms_a_cluster(ansible: Ansible, tmp_path: Path) -> None:
     addresses = loopback_addresses(3)
     names = [f"chat@{address}" for address in addresses]
     page = Page(tmp_path, addresses)
@@ -144,7 +144,7 @@ def test_word_by_word(ansible: Ansible, tmp_path: Path) -> None:
         for address in addresses:
             stack.enter_context(page.node(address))
         for address in addresses:
-            wait_until(partial(page.answers, address), 120, f"the release on {address}")
+            wait_until(partial(page.responds, address), 120, f"the release on {address}")
         assert converge()["changed"] is True
         for address, name in zip(addresses, names):
             assert page.peers(address) == {*names} - {name}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ansible-doc shows of each plugin: examples that are right, and samples of what it returns."""
+"""Every plugin's documentation has valid examples, and a sample for each return value."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ PLUGINS = ROOT / "plugins"
 
 
 def _documentation(file: Path) -> dict[str, str]:
-    """DOCUMENTATION, EXAMPLES and RETURN of a plugin, as text."""
+    """Return a plugin's DOCUMENTATION, EXAMPLES and RETURN as text."""
     if file.suffix == ".yml":
         return {key: value if isinstance(value, str) else yaml.safe_dump(value) for key, value in _yaml(file).items()}
     assigned = [node for node in ast.parse(file.read_text()).body if isinstance(node, ast.Assign)]
@@ -41,11 +41,11 @@ def _yaml(file: Path) -> dict[str, Any]:
 def _documented() -> Iterator[Path]:
     for kind in ("modules", "inventory", "lookup", "filter"):
         for file in sorted((PLUGINS / kind).iterdir()):
-            if file.is_file() and _documentation_is_in(file):
+            if file.is_file() and _has_documentation(file):
                 yield file
 
 
-def _documentation_is_in(file: Path) -> bool:
+def _has_documentation(file: Path) -> bool:
     return file.suffix == ".yml" or (file.suffix == ".py" and "\nDOCUMENTATION = " in file.read_text())
 
 
@@ -57,7 +57,7 @@ FILES = list(_documented())
 
 
 @pytest.mark.parametrize("file", FILES, ids=_name)
-def test_its_examples(file: Path, ansible: Ansible) -> None:
+def test_plugin_examples_are_valid(file: Path, ansible: Ansible) -> None:
     examples = yaml.safe_load(_documentation(file)["EXAMPLES"])
     if isinstance(examples, dict):
         assert "topologies" in examples, "an inventory file"
@@ -71,15 +71,15 @@ def test_its_examples(file: Path, ansible: Ansible) -> None:
 
 
 @pytest.mark.parametrize("file", [file for file in FILES if file.parent.name != "inventory"], ids=_name)
-def test_all_that_it_returns_has_a_sample(file: Path) -> None:
+def test_every_return_value_has_a_sample(file: Path) -> None:
     shown = yaml.safe_load(_documentation(file)["RETURN"])
     assert shown
     assert list(_without_sample(shown, "")) == []
 
 
 @pytest.mark.parametrize("file", FILES, ids=_name)
-def test_what_is_not_for_users_says_so_first(file: Path) -> None:
-    """ansible-doc lists every plugin of a collection, and hides none."""
+def test_internal_plugin_is_marked_as_internal(file: Path) -> None:
+    """ansible-doc cannot hide a plugin, so a plugin that the README does not list must be marked as internal."""
     content = (ROOT / "README.md").read_text().partition("## Included content")[2].partition("\n## ")[0]
     documented = yaml.safe_load(_documentation(file)["DOCUMENTATION"])
     is_for_users = f"`{file.stem}`" in content
@@ -88,7 +88,7 @@ def test_what_is_not_for_users_says_so_first(file: Path) -> None:
 
 
 def _without_sample(returned: Mapping[str, Any], path: str) -> Iterator[str]:
-    """A key has a sample of its own, or is in one further up, or consists of keys that have."""
+    """Yield the return keys that have no sample in themselves, a parent, or all their children."""
     for name, entry in returned.items():
         contains = entry.get("contains", {})
         sample = entry.get("sample")

@@ -1,11 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The quick start, word by word, as its readers run it: in a checkout, in one shell, on real nodes. What each command
-prints is what the page shows below it.
+"""Runs the quick start in one shell on real nodes, and compares the output with the page.
 
-It has a network of its own, in which 127.0.0.1 and epmd's port are nobody else's. There is no PyPI in it, so pip takes
-what was fetched before.
+The test has its own network namespace, so that 127.0.0.1 and the epmd port are free. PyPI is unreachable there, so pip
+installs wheels that are downloaded first.
 """
 
 from __future__ import annotations
@@ -34,22 +33,22 @@ for _try in $(seq 600); do [ "$(epmd -names | grep -c 'at port')" = 3 ] && break
 
 @pytest.fixture
 def network() -> Iterator[Namespace]:
-    space = Namespace()
+    namespace = Namespace()
     try:
-        space.ip(4, "link set lo up")
-        # erl would start one that goes on after it
-        epmd = subprocess.Popen([*space.prefix, "setpriv", "--pdeathsig", "KILL", "epmd"], stdin=subprocess.DEVNULL)
+        namespace.ip(4, "link set lo up")
+        # Otherwise erl would start an epmd that outlives the test.
+        epmd = subprocess.Popen([*namespace.prefix, "setpriv", "--pdeathsig", "KILL", "epmd"], stdin=subprocess.DEVNULL)
         try:
-            yield space
+            yield namespace
         finally:
             epmd.kill()
             epmd.wait()
     finally:
-        space.close()
+        namespace.close()
 
 
 def _script() -> str:
-    """The blocks in their order: files are written, commands are run."""
+    """Return a shell script that writes the page's files and runs its commands, in order."""
     parts = ["set -e"]
     for block in guide("quickstart"):
         if block.language in SHELL:
@@ -65,7 +64,7 @@ def _lines(text: str) -> list[str]:
 
 
 def _not_printed(output: str) -> list[str]:
-    """What the page shows below a block of commands and that block did not print, in one piece."""
+    """Return the output blocks of the page that the preceding commands did not print."""
     printed: list[str] = []
     sections = dict(re.findall(r"^--- (\d+)\n(.*?)(?=^--- \d+\n|\Z)", output, flags=re.MULTILINE | re.DOTALL))
     missing = []
@@ -80,7 +79,7 @@ def _not_printed(output: str) -> list[str]:
 
 
 @pytest.mark.long
-def test_word_by_word(tmp_path: Path, network: Namespace) -> None:
+def test_quick_start_prints_the_documented_output(tmp_path: Path, network: Namespace) -> None:
     core = ".".join(__version__.split(".")[:2])
     wheels = tmp_path / "wheels"
     fetch = (sys.executable, "-m", "pip", "download", "--quiet", "--only-binary", ":all:", "--dest", str(wheels))
@@ -101,7 +100,7 @@ def test_word_by_word(tmp_path: Path, network: Namespace) -> None:
         "PIP_DISABLE_PIP_VERSION_CHECK": "1",
         "ANSIBLE_NOCOLOR": "1",
     }
-    reader = subprocess.Popen(
+    shell = subprocess.Popen(
         [*network.prefix, "bash"],
         cwd=checkout,
         env=environment,
@@ -112,16 +111,16 @@ def test_word_by_word(tmp_path: Path, network: Namespace) -> None:
         start_new_session=True,
     )
     try:
-        output, _nothing = reader.communicate(_script(), timeout=600)
+        output, _stderr = shell.communicate(_script(), timeout=600)
     finally:
-        # The nodes too, should it have ended before its end
+        # Kill the nodes too, in case the script stopped early.
         with contextlib.suppress(ProcessLookupError):
-            os.killpg(reader.pid, signal.SIGKILL)
-        reader.wait()
-    assert reader.returncode == 0, output
+            os.killpg(shell.pid, signal.SIGKILL)
+        shell.wait()
+    assert shell.returncode == 0, output
     assert _not_printed(output) == [], output
     assert "REPORT====" not in output, "a node wrote between the lines of Ansible"
-    assert re.findall(r"^try +: .* failed=(\d+)", output, flags=re.MULTILINE) == ["0"] * 5 + ["1", "0"], output
+    assert re.findall(r"^try +: .* failed=(\d+)", output, flags=re.MULTILINE) == ["0"] * 4 + ["1", "0"], output
     assert "It failed." in output
     installed = (*tmp_path.glob("selfheal"), *tmp_path.glob(".ansible/collections/*/selfheal*"))
-    assert not [*installed, *checkout.glob("*.cluster.yml")], "it did not tidy up"
+    assert not [*installed, *checkout.glob("*.cluster.yml")], "the clean-up left files behind"

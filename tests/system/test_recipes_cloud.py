@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The recipes of the guide for PostgreSQL and EC2, with a real server, and with the API that moto has."""
+"""The recipes for PostgreSQL (a real server) and EC2 (moto), run on real Erlang nodes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def nodes() -> Iterator[list[Beam]]:
 
 
 @pytest.mark.long
-def test_postgresql(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
+def test_postgresql_recipe_converges_and_fails_safely(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
     with postgres() as database:
         recipe = Recipe(ansible, tmp_path, "postgresql", nodes, **database.environment)
         database.psql((recipe.directory / "chat.sql").read_text())
@@ -43,7 +43,7 @@ def test_postgresql(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None
 
 
 @pytest.mark.long
-def test_ec2(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
+def test_ec2_recipe_converges_and_fails_safely(ansible: Ansible, tmp_path: Path, nodes: list[Beam]) -> None:
     with ec2() as cloud:
         recipe = Recipe(ansible, tmp_path, "ec2", nodes, **cloud.environment)
         instances = [cloud.run(node.address, cluster="chat") for node in nodes[:3]]

@@ -3,11 +3,11 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 # approval.yml
-- name: Have AWX ask a person before it prunes
+- name: Require approval in AWX before pruning
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Make the workflow
+    - name: Create the workflow
       awx.awx.workflow_job_template:
         name: selfheal prune
         organization: selfheal

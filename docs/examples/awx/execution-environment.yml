@@ -14,7 +14,7 @@ dependencies:
     package_pip: ansible-core ~= 2.22.0
   ansible_runner:
     package_pip: ansible-runner
-  # The collection says itself which libraries it needs
+  # ansible-builder installs the Python libraries that the collection declares
   galaxy: collections/requirements.yml
 additional_build_steps:
   prepend_galaxy:

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 # schedule.yml
-- name: Have AWX converge the clusters every minute
+- name: Schedule an AWX job that converges the clusters every minute
   hosts: localhost
   gather_facts: false
   roles:

@@ -3,11 +3,11 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 # chat.yml
-- name: Keep the chat cluster as Consul knows it
+- name: Converge the chat cluster to the instances in Consul
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Ask Consul for each instance of the service, healthy or not
+    - name: Query Consul for all instances of the service, including unhealthy ones
       ansible.builtin.uri:
         url: http://127.0.0.1:8500/v1/health/service/chat
         headers:
@@ -16,20 +16,20 @@
         timeout: 10
       register: consul
       check_mode: false
-      failed_when: false    # the next task says what is wrong, without the token
+      failed_when: false    # the next task reports errors without showing the token
       no_log: true
 
-    - name: Check that this is the whole answer
+    - name: Check that the response is complete
       ansible.builtin.assert:
         that:
           - consul.status == 200
           - consul.x_consul_knownleader == 'true'
           - consul.x_consul_results_filtered_by_acls | default('false') == 'false'
           - consul.json | length > 0
-        fail_msg: "Consul answered {{ consul.status }} ({{ consul.msg }}), or left something out, or knows no instance"
+        fail_msg: "Consul returned {{ consul.status }} ({{ consul.msg }}). The list must be non-empty, unfiltered, and from a cluster with a leader."
         quiet: true
 
-    - name: Connect what is missing and prune what no longer belongs
+    - name: Converge the cluster
       ansible.builtin.include_role:
         name: selfheal.cluster.converge
       vars:

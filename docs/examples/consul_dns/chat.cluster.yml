@@ -11,5 +11,5 @@ topologies:
       query: chat.service.consul
       node_basename: chat
       nameservers: ["127.0.0.1:8600"]
-      tcp: true    # over UDP Consul leaves records out and doesn't say so
+      tcp: true    # over UDP, Consul silently omits records
     driver_config: {cookie_file: /etc/chat/cookie, port: 9100}

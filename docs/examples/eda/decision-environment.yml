@@ -12,9 +12,9 @@ dependencies:
       - name: https://github.com/selfheal/cluster.git
         type: git
   python:
-    - kubernetes  # for strategy kubernetes
-    - dnspython  # for those that ask DNS
+    - kubernetes  # for the kubernetes strategy
+    - dnspython  # for the DNS strategies
 additional_build_steps:
   append_final:
-    # Seconds for which it waits for a place for actions: after that it would heal nothing any more, without a word
+    # Wait indefinitely for a free action slot. After this timeout, ansible-rulebook silently stops reading events.
     - ENV EDA_MAX_BACK_PRESSURE_TIMEOUT=1000000000

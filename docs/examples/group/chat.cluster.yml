@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # chat.cluster.yml
 plugin: selfheal.cluster.nodes
-discover: false    # the group is known only when all inventories have been read
+discover: false    # the group exists only after all inventories are read
 topologies:
   chat:
     strategy: static

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# 'promtool test rules selfheal.rules.test.yml' plays these series against the rules.
+# Tests for the alert rules. Run them with 'promtool test rules selfheal.rules.test.yml'.
 rule_files: [selfheal.rules.yml]
 evaluation_interval: 1m
 tests:
@@ -52,9 +52,9 @@ tests:
         alertname: ClusterPartitioned
         exp_alerts:
           - exp_labels: {severity: critical, topology: mq, verdict: partitioned}
-            exp_annotations: {summary: "Cluster mq: its verdict is partitioned, and a person has to mend it"}
+            exp_annotations: {summary: "Cluster mq: its verdict is partitioned, which needs manual repair"}
           - exp_labels: {severity: critical, topology: store, verdict: no_quorum}
-            exp_annotations: {summary: "Cluster store: its verdict is no_quorum, and a person has to mend it"}
+            exp_annotations: {summary: "Cluster store: its verdict is no_quorum, which needs manual repair"}
 
   - name: What stays outstanding is told after ten minutes
     interval: 1m
@@ -71,7 +71,7 @@ tests:
           - exp_labels: {severity: warning, topology: web, verdict: not_whole}
             exp_annotations:
               summary: Cluster web has had the verdict not_whole for ten minutes
-              description: "Look at the status page: links are missing, an action was refused, no node is listed, or members keep a table of their own."
+              description: "See the status page: a node is unreachable or unlinked, a change was refused, or the source lists no node."
       - eval_time: 16m
         alertname: ClusterDiscoveryDoubtful
         exp_alerts:
@@ -89,7 +89,7 @@ tests:
         alertname: ClusterChangesForLong
         exp_alerts:
           - exp_labels: {severity: warning, topology: store, verdict: changing}
-            exp_annotations: {summary: A change of cluster store has not come to its end for an hour}
+            exp_annotations: {summary: A membership change in cluster store has been unfinished for an hour}
 
   - name: What cannot be read is told once, by its cause
     interval: 1m
@@ -109,12 +109,12 @@ tests:
         alertname: ClusterRunFails
         exp_alerts:
           - exp_labels: {severity: warning, topology: chat}
-            exp_annotations: {summary: "Runs for cluster chat fail, so nobody heals it"}
+            exp_annotations: {summary: "Runs for cluster chat fail, so the cluster is not being healed"}
       - eval_time: 6m
         alertname: ClusterDiscoveryFails
         exp_alerts:
           - exp_labels: {severity: warning, topology: pay, verdict: discovery_failed}
-            exp_annotations: {summary: "The source of cluster pay cannot be read, so nobody heals it"}
+            exp_annotations: {summary: "The source of cluster pay cannot be read, so the cluster is not being healed"}
       - eval_time: 6m
         alertname: ClusterDoesNotAnswer
         exp_alerts:

@@ -18,7 +18,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Cluster {{ $labels.topology }}: its verdict is {{ $labels.verdict }}, and a person has to mend it"
+          summary: "Cluster {{ $labels.topology }}: its verdict is {{ $labels.verdict }}, which needs manual repair"
 
       - alert: ClusterDoesNotAnswer
         expr: selfheal_cluster_verdict{verdict="no_node_answers"} == 1
@@ -27,36 +27,36 @@ groups:
         annotations:
           summary: "No node of cluster {{ $labels.topology }} answers"
 
-      # Comes for ever where members keep a table of their own and links are all that is read, as with RabbitMQ and the driver
-      # erlang: leave these out by their label, with {topology!="mq",verdict=~…}.
+      # Under the erlang driver, a RabbitMQ or shared Mnesia cluster is never whole, so this alert always fires for it.
+      # Exclude such a topology by its label, as in {topology!="mq",verdict=~…}.
       - alert: ClusterNotWhole
         expr: selfheal_cluster_verdict{verdict=~"not_whole|empty"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.topology }} has had the verdict {{ $labels.verdict }} for ten minutes"
-          description: "Look at the status page: links are missing, an action was refused, no node is listed, or members keep a table of their own."
+          description: "See the status page: a node is unreachable or unlinked, a change was refused, or the source lists no node."
 
       - alert: ClusterChangesForLong
         expr: selfheal_cluster_verdict{verdict="changing"} == 1
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "A change of cluster {{ $labels.topology }} has not come to its end for an hour"
+          summary: "A membership change in cluster {{ $labels.topology }} has been unfinished for an hour"
 
       - alert: ClusterDiscoveryFails
         expr: selfheal_cluster_verdict{verdict="discovery_failed"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The source of cluster {{ $labels.topology }} cannot be read, so nobody heals it"
+          summary: "The source of cluster {{ $labels.topology }} cannot be read, so the cluster is not being healed"
 
       - alert: ClusterRunFails
         expr: selfheal_cluster_failed == 1 unless on (instance, job, topology) selfheal_cluster_verdict{verdict=~"discovery_failed|no_node_answers"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Runs for cluster {{ $labels.topology }} fail, so nobody heals it"
+          summary: "Runs for cluster {{ $labels.topology }} fail, so the cluster is not being healed"
 
       - alert: ClusterDiscoveryDoubtful
         expr: selfheal_cluster_discovery_status{status="partial"} == 1
@@ -65,8 +65,8 @@ groups:
         annotations:
           summary: "The source of cluster {{ $labels.topology }} is only partly read, so nothing is pruned"
 
-      # The metric holds the time of the reading. Its age has to be computed here: written as a number, it would stand still
-      # as soon as nobody writes it any more, which is just when it should grow.
+      # The metric is a timestamp rather than an age, because an age stored in the file would stop growing
+      # when the schedule stops.
       - alert: ClusterReadingOld
         expr: time() - selfheal_cluster_reading_timestamp_seconds > 600
         labels: {severity: warning}

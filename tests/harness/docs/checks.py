@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether what the documentation shows of topologies, variables and tasks is what the collection takes."""
+"""Validation of the topologies, role variables and tasks that the documentation shows."""
 
 from __future__ import annotations
 
@@ -26,22 +26,23 @@ _PREFIX = "selfheal.cluster."
 
 
 def check_topology(name: str, options: Mapping[str, Any]) -> None:
-    """All keys, types and values, but for those that are templates.
+    """Validate a topology's keys, types and values, except for templates.
 
-    :raises PluginError: one is wrong.
+    :raises PluginError: a key or type is invalid.
     :raises OptionError: the strategy or the driver has no such option, or takes no such value.
     """
     check_keys(name, options)
     known = {key: value for key, value in options.items() if key in TOPOLOGY_SPEC}
     params = checked(name, TOPOLOGY_SPEC, {**known, "topology": name})
     if isinstance(known.get("config", {}).get("nodes"), str):
-        params["config"]["nodes"] = []  # a template, that Ansible took apart at its commas
-    # Task files take the place of a driver, and with it that of its names
+        params["config"]["nodes"] = []  # a template, which Ansible has split at its commas
+    # Task files replace the driver, so the driver's rules for node names do not apply.
     source_of(params) if set(options) & set(_TASK_FILES) else topology_of(params)
 
 
 def check_role_variables(role: str, variables: Mapping[str, Any]) -> None:
-    """
+    """Validate variables against the role's argument spec.
+
     :raises PluginError: the role has no such variable, or takes no such value.
     """
     specs = yaml.safe_load((ROOT / "roles" / role / "meta" / "argument_specs.yml").read_text())["argument_specs"]
@@ -49,25 +50,27 @@ def check_role_variables(role: str, variables: Mapping[str, Any]) -> None:
     given = {name: {**options.get(name, {}), "required": False} for name in variables if name in options}
     checked(role, given, variables)
     if role == "converge":
-        check_topology("of-the-role", fragment({key[len("topology_") :]: value for key, value in variables.items()}))
+        check_topology(
+            "of-the-role", completed_topology({key[len("topology_") :]: value for key, value in variables.items()})
+        )
 
 
 def check_tasks(tasks: Sequence[Mapping[str, Any]]) -> None:
-    """Arguments of the collection's own modules and variables of its roles. The rest is Ansible's to judge."""
+    """Validate the tasks that use this collection's modules and roles."""
     for task in tasks:
         assert "name" in task, f"a task without a name: {task}"
         for module in MODULES:
             arguments = task.get(_PREFIX + module)
             if arguments is not None:
                 options = {key: value for key, value in arguments.items() if key in TOPOLOGY_KEYS}
-                check_topology(arguments.get("topology", "default"), fragment(options))
+                check_topology(arguments.get("topology", "default"), completed_topology(options))
         role = task.get("ansible.builtin.include_role", {}).get("name", "")
         if role.startswith(_PREFIX):
             check_role_variables(role[len(_PREFIX) :], task.get("vars", {}))
 
 
 def check_plays(plays: Sequence[Mapping[str, Any]]) -> None:
-    """As :func:`check_tasks`, in plays, whose roles are looked at as well."""
+    """Validate the tasks and roles of plays."""
     for play in plays:
         check_tasks(play.get("tasks", []))
         for role in play.get("roles", []):
@@ -76,8 +79,8 @@ def check_plays(plays: Sequence[Mapping[str, Any]]) -> None:
                 check_role_variables(named["role"][len(_PREFIX) :], named.get("vars", {}))
 
 
-def fragment(options: Mapping[str, Any]) -> dict[str, Any]:
-    """A whole topology of a part of one."""
+def completed_topology(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Complete a partial topology with default values, so that it can be validated."""
     found = {key: value for key, value in options.items() if key in TOPOLOGY_KEYS}
     found.setdefault("strategy", "static")
     if found["strategy"] == "static":
@@ -88,10 +91,10 @@ def fragment(options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def check_inventories(ansible: Ansible, directory: Path, shown: Mapping[str, Mapping[str, Any]]) -> None:
-    """The inventory plugin reads each file, and each topology in it is one that can be converged.
+    """Check that the inventory plugin reads each cluster file, and that its topologies are valid.
 
-    :param shown: whole files, by names of no further meaning.
-    :raises AssertionError: Ansible does not read one of them, or a topology in it has no host.
+    :param shown: the parsed cluster files, under arbitrary keys.
+    :raises AssertionError: Ansible cannot read a file, or a topology gets no host.
     """
     arguments = []
     expected = {}

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the documentation shows: the code blocks of its pages, in reStructuredText and in Markdown.
+"""Extraction of code blocks from the reStructuredText and Markdown pages of the documentation.
 
 guide("policy")                    # the blocks of docs/docsite/rst/policy.rst
-files(guide("role"))               # those that are files, by the names that their first lines give
+files(guide("role"))               # the blocks that start with a file name, by that name
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ _FILE = re.compile(r"(?:#|--|%%) (?P<name>[\w./-]*\.\w+)\n(?P<content>.*)", re.D
 
 @dataclass(frozen=True)
 class Block:
-    """``line`` is that of its first line of code; ``text`` ends with a line end."""
+    """A code block. ``line`` is the number of its first line of code, and ``text`` ends with a newline."""
 
     page: str
     line: int
@@ -46,13 +46,13 @@ class Block:
 
     @property
     def file(self) -> str | None:
-        """The name of the file that it is, if its first line is a comment that gives one."""
+        """The file name in the block's first comment line, if there is one."""
         found = _FILE.match(self.text)
         return found["name"] if found else None
 
     @property
     def content(self) -> str:
-        """The text without that line."""
+        """The text without the file name comment."""
         found = _FILE.match(self.text)
         return found["content"] if found else self.text
 
@@ -62,8 +62,9 @@ def guide(name: str) -> list[Block]:
 
 
 def blocks(page: Path) -> list[Block]:
-    """
-    :raises AssertionError: it shows code in another way than in ``code-block`` directives or in fences.
+    """Return the code blocks of a page.
+
+    :raises AssertionError: the page shows code outside a ``code-block`` directive or a fence.
     """
     lines = page.read_text().splitlines()
     read = _directives if page.suffix == ".rst" else _fences
@@ -76,13 +77,14 @@ def all_blocks() -> list[Block]:
 
 
 def files(shown: Iterable[Block]) -> dict[str, str]:
-    """
-    :raises AssertionError: two of them have the same name.
+    """Return the content of the blocks that start with a file name, by that name.
+
+    :raises AssertionError: two blocks have the same name.
     """
     found: dict[str, str] = {}
     for block in shown:
         if block.file:
-            assert block.file not in found, f"{block}: {block.file} is there twice"
+            assert block.file not in found, f"{block}: {block.file} appears twice"
             found[block.file] = block.content
     return found
 
@@ -95,7 +97,7 @@ def _directives(lines: list[str], page: str) -> Iterator[tuple[int, str, str]]:
         number += 1
         if directive:
             indent = len(directive["indent"]) + 1
-            assert not lines[number].strip(), f"{page}:{number + 1}: code-block is used without options here"
+            assert not lines[number].strip(), f"{page}:{number + 1}: code-block options are not supported"
             start = number = number + 1
             while number < len(lines) and (not lines[number].strip() or lines[number][:indent].isspace()):
                 number += 1
@@ -111,7 +113,7 @@ def _fences(lines: list[str], page: str) -> Iterator[tuple[int, str, str]]:
         elif opening is not None and line == opening["indent"] + "```":
             yield start + 1, opening["language"].strip(), _dedent(lines[start:number])
             opening = None
-    assert opening is None, f"{page}:{start}: its code has no end"
+    assert opening is None, f"{page}:{start}: the code fence is not closed"
 
 
 def _dedent(lines: list[str]) -> str:

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The recipes of the guide, run as their readers run them, on real nodes.
+"""Runs a recipe from docs/examples on real Erlang nodes.
 
 recipe = Recipe(ansible, tmp_path, "group", nodes)        # a copy of docs/examples/group
-recipe.replace("10.0.0.1", nodes[0].address)              # what readers replace by their own
+recipe.replace("10.0.0.1", nodes[0].address)              # a value that users replace
 recipe.converges(nodes[:3])
-recipe.fails("what the run says")
+recipe.fails("expected error text")
 """
 
 from __future__ import annotations
@@ -30,8 +30,9 @@ _INVENTORIES = ("hosts.yml", "chat.aws_ec2.yml", "chat.cluster.yml")
 
 class Recipe:
     def __init__(self, ansible: Ansible, directory: Path, name: str, nodes: Sequence[Beam], **environment: str) -> None:
-        """
-        :param nodes: those that no run may do harm to, all of them alone.
+        """Copy the recipe to a test directory.
+
+        :param nodes: unconnected nodes, which are watched for lost links.
         """
         self.directory = directory / name
         self._ansible = ansible
@@ -46,14 +47,14 @@ class Recipe:
         self.replace("9100", str(nodes[0].port))
 
     def replace(self, old: str, new: str) -> None:
-        """In each of its files that has it, of which there is one at least."""
+        """Replace text in the recipe's files. At least one file must contain it."""
         files = [file for file in self.directory.iterdir() if old in file.read_text()]
         assert files, f"{old} is nowhere in the recipe"
         for file in files:
             file.write_text(file.read_text().replace(old, new))
 
     def run(self, *playbook: str) -> Run:
-        """Its own playbook, else that of the collection on its inventories."""
+        """Run the recipe's own playbook, or otherwise the converge playbook on its inventories."""
         playbook = playbook or ((str(self.directory / "chat.yml"),) if self._has("chat.yml") else (_CONVERGE,))
         sources = [
             argument for name in _INVENTORIES if self._has(name) for argument in ("-i", str(self.directory / name))
@@ -61,7 +62,7 @@ class Recipe:
         return self._ansible.playbook(*playbook, *sources, **self._environment)
 
     def converges(self, to: Sequence[Beam], pruned: Sequence[Beam] = ()) -> dict[str, Any]:
-        """The run succeeds, and nobody loses a link to somebody who was not meant to go."""
+        """Run the recipe, and assert that it converges and cuts only the links of the pruned nodes."""
         forget(self._nodes)
         result = _results(self.run().ok())[-1]
         assert (result["status"], result["converged"]) == (COMPLETE, True), result
@@ -71,7 +72,7 @@ class Recipe:
         return result
 
     def fails(self, *reasons: str, playbook: tuple[str, ...] = ()) -> Run:
-        """The run fails for these reasons, nothing is pruned, and not one link is lost."""
+        """Run the recipe, and assert that it fails with these texts, changes nothing and cuts no link."""
         forget(self._nodes)
         run = self.run(*playbook)
         assert run.code != 0, run.output

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a test uses, as its source says."""
+"""Static analysis that finds the string constants that a test uses."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from pathlib import Path
 from tests.harness.paths import ROOT
 
 
-def texts_of(where: str) -> set[str]:
-    """The strings in ``file::test`` of tests/system, and in all that it names in that file and in the harness.
+def strings_used_by(where: str) -> set[str]:
+    """Return the strings in the system test ``file::test``, and in the helpers and fixtures that it uses.
 
-    :raises AssertionError: there is no such test, or it is always left out.
+    :raises AssertionError: there is no such test, or it is always skipped.
     """
     file, _colons, name = where.partition("::")
     path = ROOT / "tests" / "system" / file
@@ -36,14 +36,14 @@ def texts_of(where: str) -> set[str]:
         if isinstance(node, ast.ImportFrom):
             todo += [(_path(node.module), name)] if str(node.module).startswith("tests.harness") else []
         elif node:
-            found |= set(_texts(node))
+            found |= set(_strings(node))
             todo += [(source, used) for used in _names(node)]
     return found
 
 
 @cache
 def _definitions(path: Path) -> dict[str, ast.AST]:
-    """Functions, classes, constants and imports of a file."""
+    """Return a file's top-level functions, classes, constants and imports, by name."""
     found: dict[str, ast.AST] = {}
     for node in ast.parse(path.read_text()).body:
         if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
@@ -60,7 +60,7 @@ def _path(module: str | None) -> Path:
     return path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
 
 
-def _texts(node: ast.AST) -> Iterator[str]:
+def _strings(node: ast.AST) -> Iterator[str]:
     docstrings = {id(one.value) for one in ast.walk(node) if isinstance(one, ast.Expr)}
     for one in ast.walk(node):
         if isinstance(one, ast.Constant) and isinstance(one.value, str) and id(one) not in docstrings:
@@ -68,7 +68,7 @@ def _texts(node: ast.AST) -> Iterator[str]:
 
 
 def _names(node: ast.AST) -> Iterator[str]:
-    """Those of fixtures, too."""
+    """Yield the names that the code refers to, including its fixture arguments."""
     for one in ast.walk(node):
         if isinstance(one, ast.Name):
             yield one.id

@@ -61,7 +61,7 @@ def source_strings() -> str:
     return "\n".join(found)
 
 
-def test_the_guides_explain_messages_that_are_printed() -> None:
+def test_quoted_phrases_exist_in_the_source() -> None:
     source = source_strings()
     phrases = quoted_phrases() - FOREIGN_PHRASES
     assert phrases
