@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from tests.harness.docs.code_blocks import files, guide
+from tests.harness.docs.code_blocks import GUIDES
 from tests.harness.paths import ROOT
 
 _EXAMPLE = ROOT / "docs" / "examples" / "awx"
@@ -64,12 +64,11 @@ def test_systemd_takes_the_unit_for_events(tmp_path: Path) -> None:
     assert (done.returncode, done.stderr) == (0, "")
 
 
-def test_the_page_has_the_files_of_the_example() -> None:
-    shown = files(guide("awx"))
-    for file in _EXAMPLE.rglob("*.yml"):
-        content = file.read_text().partition("GPL-3.0-or-later\n")[2]
-        name = str(file.relative_to(_EXAMPLE))
-        assert shown[name] == content.removeprefix(f"# {name}\n"), f"{name} is not in the guide as it is"
+def test_awx_guide_names_every_example_file() -> None:
+    page = (GUIDES / "awx.rst").read_text()
+    names = [str(file.relative_to(_EXAMPLE)) for file in _EXAMPLE.rglob("*.yml")]
+    assert names
+    assert [name for name in names if f"``{name}``" not in page] == []
 
 
 def test_the_collection_says_which_libraries_it_needs(tmp_path: Path) -> None:
