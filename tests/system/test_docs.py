@@ -49,7 +49,7 @@ RUN_BY = {
     "postgresql": "test_recipes_cloud.py::test_postgresql_recipe_converges_and_fails_safely",
     "prometheus": "test_prometheus.py::test_the_example_alerts_are_valid_and_tell_what_they_are_said_to_tell",
     "url": "test_recipes.py::test_url_recipe_converges_and_fails_safely",
-    "webhook": "test_role_events.py::test_the_webhook_of_the_guide_is_expected_when_the_verdict_changes",
+    "webhook": "test_role_events.py::test_the_webhook_of_the_guide_is_told_when_the_verdict_changes",
 }
 """The test that runs each directory of docs/examples."""
 RUN_BY_PAGE = {
@@ -185,7 +185,13 @@ def _event_lines(block: Block, ansible: Ansible) -> None:
         assert found, line
         topology, clock, event, node, reason = found.groups()
         assert event in LOOP_EVENTS
-        expected = {"time": f"2026-01-01T{clock}Z", "topology": topology, "event": event, "node": node, "reason": reason}
+        expected = {
+            "time": f"2026-01-01T{clock}Z",
+            "topology": topology,
+            "event": event,
+            "node": node,
+            "reason": reason,
+        }
         assert event_line(json.dumps(expected).encode()) == line
 
 
@@ -271,13 +277,19 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
         _run_by_other,
     ),
     "topologies": (_matches("yaml", lambda data: "plugin" in data and "topologies" in data), _topologies),
-    "a topology": (_matches("yaml", lambda data: isinstance(data, dict) and set(data) <= set(TOPOLOGY_KEYS)), _topology),
+    "a topology": (
+        _matches("yaml", lambda data: isinstance(data, dict) and set(data) <= set(TOPOLOGY_KEYS)),
+        _topology,
+    ),
     "a rulebook": (_matches("yaml", _is_list_with("sources")), _rulebook),
     "plays": (_matches("yaml", _is_list_with("hosts")), _play),
     "tasks": (_matches("yaml", _is_list_with("name")), _tasks),
     "a schedule": (_matches("yaml", _has_keys("schedule_")), _schedule),
     "variables of a rulebook": (_matches("yaml", _has_keys("heal_")), _rulebook_variables),
-    "a manifest": (_matches("yaml", lambda data: isinstance(data, dict) and {"apiVersion", "kind"} <= set(data)), _manifest),
+    "a manifest": (
+        _matches("yaml", lambda data: isinstance(data, dict) and {"apiVersion", "kind"} <= set(data)),
+        _manifest,
+    ),
     "events": (lambda block: (block.page, block.language) == ("loop.rst", "text"), _event_lines),
     "artifacts of a job": (lambda block: block.language == "json", _artifacts),
     "a diagram": (lambda block: (block.page, block.language) == ("architecture.rst", "text"), _diagram),
@@ -300,8 +312,6 @@ def kind_of(block: Block) -> str:
     """Return the name of the first entry of KINDS that matches the block.
 
     :raises AssertionError: no entry matches, so the block cannot be checked.
-    """
-    :raises AssertionError: it is of no known kind, so that nobody knows how to check it.
     """
     for name, (predicate, _check) in KINDS.items():
         if predicate(block):
