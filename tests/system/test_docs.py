@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -34,6 +35,7 @@ from tests.harness.docs.used_by_tests import strings_used_by
 from tests.harness.eda.rulebook import BIN as EDA
 from tests.harness.paths import ROOT
 from tests.harness.report.results import member, table_result
+from tests.soak.steps import parse_steps
 
 EXAMPLES = ROOT / "docs" / "examples"
 
@@ -66,7 +68,7 @@ RUN_BY_FILE = {
     ("elixir.rst", "rel/vm.args.eex"): _RELEASE,
     ("elixir.rst", "rel/remote.vm.args.eex"): _RELEASE,
     ("elixir.rst", "chat.cluster.yml"): _RELEASE,
-    ("exec.rst", "web.cluster.yml"): "test_exec_serf.py::test_the_playbooks_with_the_documented_inventory",
+    ("exec.rst", "web.cluster.yml"): "test_exec_serf.py::test_playbooks_work_with_the_documented_inventory",
     ("role.rst", "web.cluster.yml"): _TASKS,
     ("role.rst", "serf/list.yml"): _TASKS,
     ("role.rst", "serf/connect.yml"): _TASKS,
@@ -254,12 +256,18 @@ def _inventory_error(block: Block, ansible: Ansible) -> None:
     assert problem in (ROOT / "tests/unit/plugins/plugin_utils/test_inventory_file.py").read_text()
 
 
+def _soak_replay(block: Block, ansible: Ansible) -> None:
+    assert parse_steps(shlex.split(block.text)[-1])
+
+
 def _hosts(block: Block, ansible: Ansible) -> None:
     assert hosts_of(block.text), block
 
 
 def _erlang_options(block: Block, ansible: Ansible) -> None:
-    _assert_used_by(block.page.removesuffix(".rst"), "test_converge_tls.py::test_the_example_of_the_docs")
+    _assert_used_by(
+        block.page.removesuffix(".rst"), "test_converge_tls.py::test_tls_configuration_from_the_guide_works"
+    )
 
 
 def _libcluster_options(block: Block, ansible: Ansible) -> None:
@@ -299,6 +307,7 @@ KINDS: dict[str, tuple[Callable[[Block], bool], Callable[[Block, Ansible], None]
     "a node explanation": (lambda block: "\n  discovery  " in block.text, _node_explanation),
     "mistake in an inventory": (lambda block: block.text.startswith("[ERROR]: topology "), _inventory_error),
     "lines of a check": (lambda block: (block.page, block.language) == ("monitoring.rst", "text"), _check_lines),
+    "a soak replay": (lambda block: block.text.startswith("scripts/soak "), _soak_replay),
     "hosts of Erlang": (lambda block: block.file == ".hosts.erlang", _hosts),
     "options of Erlang's TLS": (
         lambda block: block.language == "erlang" and block.text.startswith("[{server,"),

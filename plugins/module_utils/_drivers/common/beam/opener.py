@@ -37,7 +37,7 @@ _NODE_PHASES = (
         "erlang.rst#names",
     ),
     Phase(COOKIE, "give the topology and the node the same cookie", "erlang.rst#the-cookie"),
-    Phase("view", "check the node's log", "erlang.rst#messages"),
+    Phase("view", "check the node's log", "troubleshooting.rst#an-erlang-node-is-unreachable"),
 )
 
 
