@@ -91,7 +91,7 @@ def handshake(data: bytes) -> bool:
 
 
 def epmd_port(data: bytes) -> bool:
-    return epmd._is_whole_port_answer(data) and bool(epmd._parse_port(data, b"app"))
+    return epmd._is_complete_port_response(data) and bool(epmd._parse_port(data, b"app"))
 
 
 def epmd_names(data: bytes) -> bool:

@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 _MESH_TESTS = (
     "tests/system/test_converge_erlang.py",
     "tests/system/test_converge_tls.py",
-    "tests/system/test_erlang_by_hand.py",
-    "tests/system/test_erlang_slow.py",
+    "tests/system/test_erlang_no_auto_connect.py",
+    "tests/system/test_erlang_busy_global.py",
     "tests/system/test_fence.py",
     "tests/faults/test_members.py",
 )
