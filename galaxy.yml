@@ -9,8 +9,8 @@ readme: README.md
 authors:
   - The selfheal.cluster maintainers
 description: >-
-  Keep clusters whole. Discover which nodes should be in a cluster, read which nodes are, connect the missing, prune what
-  no longer belongs, and repeat. A failed discovery never removes a member.
+  Keep the membership of Erlang, Elixir, ejabberd, etcd and RabbitMQ clusters correct, and that of other systems through
+  commands (the exec driver). Adds missing nodes and removes departed ones. A failed discovery never removes a member.
 license:
   - GPL-3.0-or-later
 tags:
@@ -20,6 +20,9 @@ tags:
   - dns
   - erlang
   - elixir
+  - ejabberd
+  - etcd
+  - rabbitmq
   - discovery
 dependencies: {}
 repository: https://github.com/selfheal/cluster

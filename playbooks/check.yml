@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# For monitors. The exit code is 0 if every topology is whole, 2 if one is not, and 4 if the state of one is unknown.
+# For monitoring. The exit code is 0 if every topology is whole, 2 if any is not, and 4 if the state of any is unknown.
 - name: Read all topologies
   hosts: "{{ 'run' | selfheal.cluster.play_hosts }}"
   gather_facts: false

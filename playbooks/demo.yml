@@ -7,141 +7,152 @@
   connection: local
   gather_facts: false
   become: false
-  # The nodes and the DNS server are the demo's own, so it does what it shows under --check as well.
+  # The demo starts its own nodes and DNS server, so it also runs in full under --check.
   check_mode: false
   vars:
-    world_command: ["{{ ansible_playbook_python }}", "-B", "{{ playbook_dir }}/files/demo/world.py"]
-    world: "{{ world_started.stdout | from_json }}"
-    retired: "{{ world.nodes | first }}"
-    newcomer: "{{ world_grown.stdout | from_json }}"
-    topology_name: app
-    topology_strategy: dns
-    topology_config:
-      query: "{{ world.query }}"
-      types: [A]
-      node_basename: "{{ world.node_basename }}"
-      nameservers: ["{{ world.nameserver }}"]
-      port: "{{ world.nameserver_port }}"
-    # The zone is the demo's own: each answer lists everybody.
-    topology_policy: {absent_for: 0}
-    topology_driver_config:
-      cookie_file: "{{ world.cookie_file }}"
-      port: "{{ world.node_port }}"
+    sandbox_command: ["{{ ansible_playbook_python }}", "-B", "{{ playbook_dir }}/files/demo/sandbox.py"]
+    sandbox: "{{ sandbox_started.stdout | from_json }}"
+    old_node: "{{ sandbox.nodes | first }}"
+    new_node: "{{ node_started.stdout | from_json }}"
+    changes: |-
+      {% for step in healed.steps %}
+      {{ step.verb }} {{ step.node }}{{ ' from ' ~ step.observer if step.observer != step.node else '' }}: {{ step.state }}
+      {% endfor %}
+      verdict: {{ healed.verdict }}
   module_defaults:
-    selfheal.cluster.membership_info:
-      topology: "{{ topology_name }}"
-      strategy: "{{ topology_strategy }}"
-      config: "{{ topology_config }}"
-      driver_config: "{{ topology_driver_config }}"
-      policy: "{{ topology_policy | combine({'confirmations': 1}) }}"
+    group/selfheal.cluster.cluster:
+      topology: app
+      strategy: dns
+      config:
+        query: "{{ sandbox.query }}"
+        types: [A]
+        node_basename: "{{ sandbox.node_basename }}"
+        nameservers: ["{{ sandbox.nameserver }}"]
+        port: "{{ sandbox.nameserver_port }}"
+      driver_config:
+        cookie_file: "{{ sandbox.cookie_file }}"
+        port: "{{ sandbox.node_port }}"
+      # The demo's DNS server always lists every node, so a missing node may be pruned at once.
+      policy: {absent_for: 0}
   tasks:
-    - name: The demo
+    - name: Run the demo
       block:
-        - name: Start five Erlang nodes, each alone, and a DNS server that lists them
+        - name: Start five unconnected Erlang nodes and a DNS server that lists them
           ansible.builtin.command:
-            argv: "{{ world_command + ['start'] }}"
-          register: world_started
+            argv: "{{ sandbox_command + ['start'] }}"
+          register: sandbox_started
           changed_when: false
 
-        - name: Look at the cluster
+        - name: Read the cluster
           selfheal.cluster.membership_info:
-          register: look
+          register: before
 
-        - name: "Before: five nodes, each alone"
+        - name: "Before: DNS lists five Erlang nodes, and none is connected (● link, · no link)"
           ansible.builtin.debug:
-            msg: "{{ look.picture | join('\n') }}"
+            msg: "{{ before.picture | join('\n') }}"
 
         - name: Converge
-          ansible.builtin.import_role:
-            name: selfheal.cluster.converge
-            rolespec_validate: false
+          selfheal.cluster.membership:
+          register: healed
 
-        - name: Ask the nodes themselves whom they are connected to
+        - name: "Changes: selfheal.cluster.membership connected the nodes"
+          ansible.builtin.debug:
+            msg: "{{ changes }}"
+
+        - name: Query each node directly for its peers
           ansible.builtin.command:
-            argv: "{{ world_command + ['tell', world.directory, 'ask'] }}"
-          register: world_asked
+            argv: "{{ sandbox_command + ['send', sandbox.directory, 'links'] }}"
+          register: links_read
           changed_when: false
 
         - name: "After: one cluster"
           ansible.builtin.debug:
-            msg: "{{ converge_result.picture | join('\n') }}"
+            msg: "{{ healed.picture | join('\n') }}"
 
-        - name: Check that it is as shown
+        - name: Check that the nodes form one cluster
           ansible.builtin.assert:
             quiet: true
             that:
-              - look.islands | length == 5
-              - converge_result is changed
-              - converge_result.converged
-              - told | length == 5
-              - told.values() | map(attribute='peers') | map('length') | unique == [4]
+              - before.islands | length == 5
+              - healed is changed
+              - healed.converged
+              - members | length == 5
+              - members.values() | map(attribute='peers') | map('length') | unique == [4]
           vars:
-            told: "{{ world_asked.stdout | from_json }}"
+            members: "{{ links_read.stdout | from_json }}"
 
         - name: Start a sixth node
           ansible.builtin.command:
-            argv: "{{ world_command + ['tell', world.directory, 'start_node'] }}"
-          register: world_grown
+            argv: "{{ sandbox_command + ['send', sandbox.directory, 'start_node'] }}"
+          register: node_started
           changed_when: false
 
-        - name: Put it into DNS, and take the first one out
+        - name: Add the sixth node to DNS and remove the first
           ansible.builtin.command:
-            argv: "{{ world_command + ['tell', world.directory, 'publish'] + world.nodes[1:] + [newcomer] }}"
+            argv: "{{ sandbox_command + ['send', sandbox.directory, 'publish'] + sandbox.nodes[1:] + [new_node] }}"
           changed_when: false
 
-        - name: Look at the cluster again
+        - name: Read the cluster again
           selfheal.cluster.membership_info:
-          register: look
+            # A single read cannot confirm the prune, and would warn about that.
+            policy: {absent_for: 0, confirmations: 1}
+          register: before
 
-        - name: "Before: one node is missing, and one no longer belongs"
+        - name: "Before: DNS now lists a sixth node, and has dropped the first"
           ansible.builtin.debug:
-            msg: "{{ look.picture | join('\n') }}"
+            msg: "{{ before.picture | join('\n') }}"
 
         - name: Converge
-          ansible.builtin.import_role:
-            name: selfheal.cluster.converge
-            rolespec_validate: false
+          selfheal.cluster.membership:
+          register: healed
 
-        - name: Ask the nodes themselves again
+        - name: "Changes: the new node was connected and the old node was pruned"
+          ansible.builtin.debug:
+            msg: "{{ changes }}"
+
+        - name: Query each node directly for its peers again
           ansible.builtin.command:
-            argv: "{{ world_command + ['tell', world.directory, 'ask'] }}"
-          register: world_asked
+            argv: "{{ sandbox_command + ['send', sandbox.directory, 'links'] }}"
+          register: links_read
           changed_when: false
 
-        - name: "After: the new node is in, the old one is out, and the others never lost each other"
+        - name: "After: the cluster matches DNS, and no other link was interrupted"
           ansible.builtin.debug:
-            msg: "{{ converge_result.picture | join('\n') }}"
+            msg: "{{ healed.picture | join('\n') }}"
 
-        - name: Check that it is as shown
+        - name: Check that only the old node was disconnected
           ansible.builtin.assert:
             quiet: true
             that:
-              - converge_result is changed
-              - converge_result.converged
-              - converge_result.pruned | map(attribute='node') | unique == [retired]
-              - told | length == 5
-              - told.values() | map(attribute='peers') | map('length') | unique == [4]
-              - retired not in told.values() | map(attribute='peers') | flatten
-              - told.values() | map(attribute='lost') | flatten | unique == [retired]
-              - everybody[retired].peers == []
+              - healed is changed
+              - healed.converged
+              - healed.pruned | map(attribute='node') | unique == [old_node]
+              - members | length == 5
+              - members.values() | map(attribute='peers') | map('length') | unique == [4]
+              - old_node not in members.values() | map(attribute='peers') | flatten
+              - members.values() | map(attribute='lost') | flatten | unique == [old_node]
+              - all_nodes[old_node].peers == []
           vars:
-            everybody: "{{ world_asked.stdout | from_json }}"
-            told: "{{ everybody | dict2items | rejectattr('key', 'eq', retired) | items2dict }}"
+            all_nodes: "{{ links_read.stdout | from_json }}"
+            members: "{{ all_nodes | dict2items | rejectattr('key', 'eq', old_node) | items2dict }}"
 
         - name: Converge once more
-          ansible.builtin.import_role:
-            name: selfheal.cluster.converge
-            rolespec_validate: false
+          selfheal.cluster.membership:
+          register: healed
 
-        - name: Check that there was nothing to do
+        - name: Check that the last run changed nothing
           ansible.builtin.assert:
             quiet: true
-            that: converge_result is not changed
+            that: healed is not changed
             fail_msg: A healthy cluster was changed.
 
+        - name: Another run changes nothing
+          ansible.builtin.debug:
+            msg: "{{ changes }}"
+
       always:
-        - name: End the nodes and the DNS server
+        - name: Stop the nodes and the DNS server
           ansible.builtin.command:
-            argv: "{{ world_command + ['tell', world.directory, 'stop'] }}"
+            argv: "{{ sandbox_command + ['send', sandbox.directory, 'stop'] }}"
           changed_when: false
-          when: world_started is defined and world_started is succeeded
+          when: sandbox_started is defined and sandbox_started is succeeded

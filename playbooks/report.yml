@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The end of the playbooks converge and status. It is a separate play, so that it starts when all topologies are done.
+# The last play of the playbooks converge and status. It is separate so that it starts after all topologies are done.
 - name: Report
   hosts: "{{ 'report' | selfheal.cluster.play_hosts }}"
   gather_facts: false

@@ -2,6 +2,6 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# DNS lists real nodes, each alone, and the playbook converge makes them one cluster.
+# DNS lists unconnected real nodes, and the playbook converge joins them into one cluster.
 scenario:
   name: converge_dns

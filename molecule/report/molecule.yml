@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The role report writes what is true of real nodes: first each is alone, then they are one cluster.
+# The report must match the real nodes, first while they are unconnected and then as one cluster.
 scenario:
   name: report
 ansible:

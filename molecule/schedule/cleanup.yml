@@ -18,7 +18,7 @@
       changed_when: false
       delegate_to: localhost
 
-    - name: Check that nothing is
+    - name: Check that the role left no files
       ansible.builtin.assert:
         that: left.stdout | from_json | length == 0
         fail_msg: "The role left {{ left.stdout }}"

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The role schedule makes a job of cron on a machine that is thrown away, and the job heals real nodes.
+# The role schedule creates a cron job on a disposable machine, and the job heals real nodes.
 scenario:
   name: schedule
   test_sequence:

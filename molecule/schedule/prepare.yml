@@ -6,7 +6,7 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Write the file that names the topology
+    - name: Write the inventory file
       ansible.builtin.template:
         src: app.cluster.yml.j2
         dest: "{{ schedule_inventories | first }}"

@@ -6,7 +6,7 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Start the nodes and what lists them
+    - name: Start the nodes and the DNS server
       ansible.builtin.command:
         argv: "{{ world_command + ['start', world_handle] + world_parts | default([]) }}"
         chdir: "{{ world_directory }}"

@@ -6,7 +6,7 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: End all that was started
+    - name: Stop the nodes and the DNS server
       ansible.builtin.command:
         argv: "{{ world_command + ['stop', world_handle] }}"
         chdir: "{{ world_directory }}"

@@ -6,31 +6,31 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Ask the nodes themselves
+    - name: Query each node directly for its peers
       ansible.builtin.command:
         argv: "{{ world_command + ['tell', world_handle, 'ask'] }}"
         chdir: "{{ world_directory }}"
-      register: asked
+      register: queried
       changed_when: false
 
-    - name: Check that those that are listed are one cluster, and that the others are in none
+    - name: Check that the listed nodes form one cluster and the others have no peers
       ansible.builtin.assert:
         that:
           - listed | length == world.nodes | length
           - (item.value.peers | sort) == ((listed | difference([item.key]) | sort) if item.key in listed else [])
-        fail_msg: "{{ item.key }} should be linked to {{ listed if item.key in listed else 'none' }}. They say: {{ said }}"
+        fail_msg: "{{ item.key }} should be linked to {{ listed if item.key in listed else 'none' }}. The nodes report: {{ node_states }}"
         quiet: true
-      loop: "{{ said | dict2items }}"
+      loop: "{{ node_states | dict2items }}"
       loop_control:
         label: "{{ item.key }}"
-      vars: &said
-        said: "{{ asked.stdout | from_json }}"
-        listed: "{{ said | dict2items | selectattr('value.published') | map(attribute='key') }}"
+      vars: &node_states
+        node_states: "{{ queried.stdout | from_json }}"
+        listed: "{{ node_states | dict2items | selectattr('value.published') | map(attribute='key') }}"
 
-    - name: Check that those that are listed never lost each other
+    - name: Check that no link between listed nodes was interrupted
       ansible.builtin.assert:
-        that: said[item].lost | intersect(listed) | length == 0
-        fail_msg: "{{ item }} lost {{ said[item].lost | intersect(listed) | join(', ') }}"
+        that: node_states[item].lost | intersect(listed) | length == 0
+        fail_msg: "{{ item }} lost {{ node_states[item].lost | intersect(listed) | join(', ') }}"
         quiet: true
       loop: "{{ listed }}"
-      vars: *said
+      vars: *node_states

@@ -10,7 +10,7 @@
     ansible_connection: local
     ansible_become: false
   block:
-    - name: Run all topologies side by side
+    - name: Run all topologies concurrently
       selfheal.cluster.playbook_step:
         step: "{{ __playbook_step }}"
         together: "{{ converge_together | default(true) if __playbook_step == 'converge' else true }}"
@@ -18,7 +18,7 @@
       run_once: true
       register: __playbook_run
 
-    # A host whose topology failed fails only in the report, which Ansible would not run if all hosts had failed.
+    # A failed topology fails its host later, in the report. Ansible would skip the report if all hosts had failed here.
     - name: Record the result of each topology
       ansible.builtin.set_fact:
         converge_result: "{{ __playbook_run.topologies[inventory_hostname] | default({}) }}"

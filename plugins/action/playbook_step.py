@@ -18,7 +18,7 @@ from ..modules import membership, membership_info
 from ..plugin_utils._execution.fleet import Fleet
 from ..plugin_utils._execution.role_options import RoleOptions
 from ..plugin_utils._execution.task_file_options import step_for
-from ..plugin_utils._inventory.variables import OWN, warn_of_typos
+from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
 from ..plugin_utils._report.host_outcomes import custom_stats, failure_of, reading_of, readings_of
 from ..plugin_utils._report.reading import reading
 from ..plugin_utils._report.terminal import show_check, show_diffs, show_table
@@ -44,7 +44,7 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
-        hide_task_source(self._task)  # lines of our playbooks say nothing about the user's cluster
+        hide_task_source(self._task)  # our playbook's source lines would not help the user
         if self._task.args.get("step") == "next":  # validation would copy the whole log of steps
             return {
                 "changed": False,
@@ -65,7 +65,7 @@ class ActionModule(ActionBase):
             own = reading_of(variables["inventory_hostname"], variables)
             return {"ansible_stats": custom_stats([own] if own else [])}
         if step == "find_typos":
-            return {"misspelt": warn_of_typos(variables, lambda: resolve(OWN))}
+            return {"misspelt": warn_of_typos(variables, lambda: resolve(OWN_VARIABLES_OPTION))}
         problem = RoleOptions(variables, resolve).problem(needs_fork=True)
         return {"failed": True, "msg": problem} if problem else {}
 
@@ -73,8 +73,8 @@ class ActionModule(ActionBase):
         fleet = Fleet(self._task, variables, self._templar, _COMMANDS[options["step"]])
         try:
             fleet.run(self._loader.get_basedir(), options["together"], options["node"])
-        except Exception as error:  # its text may hold a secret
-            Display().warning(f"unexpected {type(error).__name__}: each topology runs as an ordinary task instead")
+        except Exception as error:  # the error's text may contain a secret
+            Display().warning(f"Unexpected {type(error).__name__}. Each topology runs as an ordinary task instead.")
             return {}
         if self._task.diff:
             show_diffs(fleet.results)
@@ -86,7 +86,8 @@ class ActionModule(ActionBase):
         return {
             "topologies": {host: {"changed": False, "failed": False, **one} for host, one in fleet.results.items()},
             "pending": fleet.pending,
-            # Ansible takes no statistics from a failed task, and the report fails if all topologies did.
+            # Return the statistics here too: the report task fails if all topologies failed, and Ansible takes no
+            # statistics from a failed task.
             "ansible_stats": custom_stats([reading(host, result) for host, result in fleet.results.items()]),
             **({"warnings": warnings} if warnings else {}),
         }

@@ -1,8 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the status page and the metrics, in Ansible's own process: the arguments of modules are logged, and the
-results of a large cluster are too large for a log."""
+"""The action plugin that writes the status page and the metrics.
+
+It runs in Ansible's own process, because module arguments are logged and a large cluster's results are too big for
+that.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +15,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ..plugin_utils._inventory.variables import OWN, warn_of_typos
+from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
 from ..plugin_utils._report.reading import TopologyReading, reading
 from ..plugin_utils._report.words import status_of
 from ..plugin_utils._report.writing import FILES_SPEC, write_files
@@ -33,7 +36,7 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         variables = task_vars or {}
-        warn_of_typos(variables, partial(self._templar.template, variables.get(OWN)))
+        warn_of_typos(variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
         options = self.validate_argument_spec(_SPEC, required_one_of=[["page", "metrics"]])[1]
         readings = _readings(options["results"], options["failures"])
         return {

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has Ctrl-C and SIGTERM end the runs of a playbook before the playbook itself."""
+"""The filter ``interruptible``, which makes Ctrl-C and SIGTERM stop the active runs instead of the playbook."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 
 def interruptible(hosts: T) -> T:
-    """See DOCUMENTATION in interruptible.yml."""
+    """Install the signal handler and return the hosts unchanged. See interruptible.yml."""
     install_handler()
     return hosts
 

@@ -4,13 +4,14 @@
 ---
 DOCUMENTATION:
   name: interruptible
-  short_description: Let an interruption end the runs of a play before the play itself
+  short_description: Make Ctrl-C stop the active runs and let the play finish
   version_added: 0.1.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:
-    - Use it in the keyword C(hosts) of a play, as the playbook C(selfheal.cluster.converge) does. Then the first Ctrl-C or SIGTERM ends the current runs
-      of M(selfheal.cluster.membership), and the play continues with their results. The second one ends the play at once.
+    - Use it in the keyword C(hosts) of a play, as the playbook C(selfheal.cluster.converge) does. The first Ctrl-C or
+      SIGTERM then stops the active runs of M(selfheal.cluster.membership), and the play continues with their results. A
+      second signal ends the play at once.
   options:
     _input:
       description:
@@ -19,7 +20,7 @@ DOCUMENTATION:
       required: true
 EXAMPLES: |
   ---
-  - name: Converge, and show what came of it also after Ctrl-C
+  - name: Converge, and keep the results after Ctrl-C
     hosts: "{{ 'topologies' | selfheal.cluster.interruptible }}"
     gather_facts: false
     roles:

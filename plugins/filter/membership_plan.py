@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pure planner, for people who bring their own connect and prune tasks."""
+"""The filter ``membership_plan``, which exposes the planner to playbooks with their own connect and prune tasks."""
 
 from __future__ import annotations
 
@@ -40,13 +40,15 @@ def membership_plan(
     down: Any = None,
     holds: Any = None,
 ) -> dict[str, Any]:
-    """See DOCUMENTATION in membership_plan.yml."""
+    """Return the connects, prunes and refusals that would reconcile a cluster. See membership_plan.yml."""
     try:
         discovery = discovery_of(desired, authoritative)
         config = {"node_basename": node_basename, "include_not_ready": include_not_ready}
-        # The strategy is not known here. Only those over DNS have answers, and most of these may be samples.
-        samples = bool(discovery.answers)
-        checked_policy = policy_of(checked(topology, POLICY_SPEC, _mapping("policy", policy)), config, samples)
+        # The strategy is unknown here. Only DNS strategies return ``answers``, and most of them may omit live nodes.
+        may_omit_live_nodes = bool(discovery.answers)
+        checked_policy = policy_of(
+            checked(topology, POLICY_SPEC, _mapping("policy", policy)), config, may_omit_live_nodes
+        )
         # The caller's nodes may have names of any form, such as URLs.
         if not any("/" in name for name in discovery.names):
             check_protect(checked_policy.protect)
@@ -54,16 +56,16 @@ def membership_plan(
             Display().warning(f"topology {topology!r}: {warning}")
         return _result(
             plan(
-                _not_failed(discovery),
+                _require_not_failed(discovery),
                 _observation(
-                    _lists("views", views),
-                    _lists("down", down),
-                    _lists("holds", holds),
+                    _names_by_observer("views", views),
+                    _names_by_observer("down", down),
+                    _names_by_observer("holds", holds),
                     _mapping("unreachable", unreachable),
                 ),
                 checked_policy,
                 rules_of(DeclaredFacts(**checked(topology, _FACTS_SPEC, _mapping("facts", facts)))),
-                _earlier(discovery, checked_policy, confirmed),
+                _earlier_discoveries(discovery, checked_policy, confirmed),
             )
         )
     except ClusterError as error:
@@ -73,9 +75,9 @@ def membership_plan(
     raise AnsibleFilterError(f"selfheal.cluster.membership_plan: {problem}")
 
 
-def _not_failed(discovery: Discovery) -> Discovery:
+def _require_not_failed(discovery: Discovery) -> Discovery:
     if discovery.status == FAILED:
-        raise ValueError(f"nothing is planned from a failed discovery: {'; '.join(discovery.reasons)}")
+        raise ValueError(f"cannot plan from a failed discovery: {'; '.join(discovery.reasons)}")
     return discovery
 
 
@@ -87,7 +89,7 @@ def _observation(
 ) -> Observation:
     for argument, given in (("down", down), ("holds", holds)):
         if given.keys() - views.keys():
-            raise ValueError(f"{argument} is said of {min(given.keys() - views.keys())!r}, which is not in views")
+            raise ValueError(f"{argument} has the key {min(given.keys() - views.keys())!r}, which is not in views")
     return Observation(
         {
             observer: View(
@@ -102,8 +104,8 @@ def _observation(
     )
 
 
-def _lists(argument: str, value: Any) -> dict[str, frozenset[str]]:
-    """A list of names for each observer."""
+def _names_by_observer(argument: str, value: Any) -> dict[str, frozenset[str]]:
+    """Validate an argument that maps each observer to a list of names, and return the lists as sets."""
     given = _mapping(argument, value)
     for observer, names in given.items():
         if not isinstance(names, (list, tuple)) or not all(isinstance(name, str) for name in names):
@@ -111,11 +113,11 @@ def _lists(argument: str, value: Any) -> dict[str, frozenset[str]]:
     return {str(observer): frozenset(names) for observer, names in given.items()}
 
 
-def _earlier(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
-    """The earlier discoveries. ``True`` stands for as many as the policy demands."""
+def _earlier_discoveries(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:
+    """Return the earlier discoveries that ``confirmed`` stands for. ``True`` means as many as the policy requires."""
     count = (policy.confirmations if confirmed else 1) if isinstance(confirmed, bool) else confirmed
     if not isinstance(count, int) or count < 1:
-        raise ValueError(f"confirmed is {confirmed!r}, which is neither true, false nor a number of discoveries")
+        raise ValueError(f"confirmed must be true, false or a number of discoveries, not {confirmed!r}")
     return (discovery,) * min(count - 1, policy.confirmations)
 
 

@@ -4,15 +4,15 @@
 ---
 DOCUMENTATION:
   name: membership_plan
-  short_description: Plan what would heal a cluster
+  short_description: Plan the connects and prunes that would reconcile a cluster
   version_added: 0.1.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:
     - The planner of M(selfheal.cluster.membership) as a pure function. Use it with your own tasks that connect and
       prune.
-    - The input is a discovery, not a list of names. A failed discovery is an error. A partial one connects and never
-      prunes.
+    - The input is the result of a discovery, not a list of names. A failed discovery is an error. A partial discovery
+      allows connects but no prunes.
   positional: views
   options:
     _input:
@@ -22,55 +22,56 @@ DOCUMENTATION:
       required: true
     views:
       description:
-        - The views of the members that answered, from the name of a member to the list of its peers.
+        - The list of peers of each member that responded, keyed by member name.
       type: dict
       default: {}
     down:
       description:
-        - The peers that each member reports unreachable, from the name of a member to their names. They may also be in
+        - The peers that each member reports as unreachable, keyed by member name. These peers may also appear in
           O(views).
       type: dict
       default: {}
     holds:
       description:
-        - The data of members that a connect with the fact C(joins_alone) would delete, from the name of a member to a list
-          of names for the data.
+        - The names of the data that each member holds, keyed by member name. With the fact C(joins_alone), connecting
+          the member would delete this data.
       type: dict
       default: {}
     unreachable:
       description:
-        - The nodes that gave no answer, from name to reason.
+        - The reason why each unreachable node did not respond, keyed by node name.
       type: dict
       default: {}
     policy:
       description:
-        - What the plan may do, with the keys and defaults of O(selfheal.cluster.membership#module:policy).
-        - The filter knows one discovery only. So C(absent_for) above 0 always refuses to prune (C(not_yet)), and 0 declares
-          that each answer of the source lists every node.
-        - A discovery with C(answers), as the strategies over DNS return it, may be a sample of the list. Unless
-          C(absent_for) is set, it prunes no member that is alive. With
+        - The limits on the plan, with the keys and defaults of O(selfheal.cluster.membership#module:policy).
+        - The filter sees only one discovery, so with C(absent_for) above 0 every prune is refused (C(not_yet)). The
+          value 0 declares that every answer of the source lists all nodes.
+        - A discovery that has the key C(answers) comes from DNS and may omit running nodes. Unless C(absent_for) is
+          set, no live member is then pruned. Set C(absent_for=0) with
           O(selfheal.cluster.membership#module:strategy=kubernetes_dns) and
-          O(selfheal.cluster.membership#module:strategy=kubernetes_dns_srv) set C(absent_for=0), since their answers are
-          always the whole list.
+          O(selfheal.cluster.membership#module:strategy=kubernetes_dns_srv), whose answers always list all nodes.
       type: dict
       default: {}
     facts:
       description:
-        - Facts about the cluster. Each key is a boolean, V(false) by default.
-        - C(reversible) means that a pruned live member comes back when it is connected again. C(transitive) means that one
-          connect between two islands merges them. C(exclusive) means that a member which lacks a link has to leave and
-          rejoin. C(prune_needs_answer) means that only the pruned node itself can leave without harm to the rest.
-        - C(prune_spreads) means that one member removes a node from the lists of its whole island. C(joins_alone) means
-          that a connect takes one node alone into the island of the observer and deletes the data of that node. Then only
-          nodes that list no peer and are not in O(holds) are connected, all of them to one island. Such members keep one
-          list of all of them, in O(views) and O(down). If two disagree on it, no node is connected or pruned.
-        - C(comes_back) means that a pruned node which starts with its stored data is a member again. The C(detail) of its
-          prune says so.
+        - How the cluster behaves. Each key is a boolean and defaults to V(false).
+        - C(reversible) - a pruned live member can be connected again.
+        - C(transitive) - one connect between two islands merges them.
+        - C(exclusive) - a member that lacks a link must leave and rejoin.
+        - C(prune_needs_answer) - a node can be pruned safely only by a call on that node itself.
+        - C(prune_spreads) - when one member removes a node, every member of its island does.
+        - C(joins_alone) - a connect moves a single node into the observer's island and deletes that node's data. Only
+          nodes that have no peers and are not in O(holds) are then connected, all to the same island. Each member must
+          list the full membership in O(views) and O(down). If two members disagree, no node is connected or pruned.
+        - C(comes_back) - a pruned node becomes a member again if it starts with its stored data. The C(detail) of the
+          prune warns about this.
       type: dict
       default: {}
     node_basename:
       description:
-        - If the O(policy) has no scope, it is C(<node_basename>@*). Without both nothing is pruned.
+        - Sets the default scope of the O(policy) to C(<node_basename>@*). With neither a scope nor a basename, nothing
+          is pruned.
       type: str
     include_not_ready:
       description:
@@ -84,12 +85,12 @@ DOCUMENTATION:
       default: true
     confirmed:
       description:
-        - How many complete discoveries in a row had the same nodes as the input. V(true) means as many as the O(policy)
-          requires.
+        - How many consecutive complete discoveries listed the same nodes as the input. V(true) means as many as the
+          O(policy) requires.
         - To confirm a discovery, call M(selfheal.cluster.nodes_info) again with
           O(selfheal.cluster.nodes_info#module:attempt=1), and use that result as the input. With
-          O(selfheal.cluster.nodes_info#module:strategy=kubernetes) it also contains C(still_running), pods that run and are
-          not pruned.
+          O(selfheal.cluster.nodes_info#module:strategy=kubernetes) the result also contains C(still_running), the
+          unlisted pods that are still running and are therefore not pruned.
       type: raw
       default: 1
     topology:

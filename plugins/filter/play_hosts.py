@@ -16,21 +16,21 @@ from ..plugin_utils._report.host_outcomes import failure_of, readings_of
 
 _YAML = (".yml", ".yaml")
 _HINT = (
-    "Name a file that ends in .cluster.yml with -i, as in 'ansible-playbook -i app.cluster.yml"
-    " selfheal.cluster.converge'. What is wrong with a named file is said above."
+    "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml"
+    " selfheal.cluster.converge'. If you did, see the errors above."
 )
 
 
 @pass_context
 def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> list[str]:
-    """See DOCUMENTATION in play_hosts.yml."""
+    """Return the host patterns for the play that runs or reports the topologies. See play_hosts.yml."""
     topologies = list(variables.get("groups", {}).get("topologies", ()))
     within_limit = set(variables.get("ansible_play_hosts_all", ()))
     if play == "run":
         sources, limit = variables.get("ansible_inventory_sources", ()), variables.get("ansible_limit")
-        if problem := nothing_to_do(topologies, sources, limit, within_limit):
+        if problem := why_no_topologies(topologies, sources, limit, within_limit):
             raise AnsibleFilterError(problem)
-    elif "hostvars" in variables:  # it is missing before the first play, and in a syntax check
+    elif "hostvars" in variables:  # hostvars is missing before the first play, and in a syntax check
         readings = readings_of([name for name in topologies if name in within_limit], variables["hostvars"])
         failing = [one.topology for one in readings if failure_of(one, allow)]
         # A new status page counts as a change of the host that writes it, so prefer a host that has changed.
@@ -41,16 +41,16 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> lis
     return ["topologies"]
 
 
-def nothing_to_do(topologies: list[str], sources: list[str], limit: str | None = None, inside: Any = ()) -> str:
+def why_no_topologies(topologies: list[str], sources: list[str], limit: str | None = None, inside: Any = ()) -> str:
     """Return why a playbook would have no topology to work on, or an empty string."""
     if context.CLIARGS.get("syntax"):
         return ""
     missing = [source for source in map(str, sources) if "," not in source and not Path(source).exists()]
-    absent = f"{', '.join(missing)} {'is' if len(missing) == 1 else 'are'} not there"
+    absent = f"{', '.join(missing)} {'does' if len(missing) == 1 else 'do'} not exist"
     if not topologies:
         where = f"; {absent}" if missing else ""
         if any(str(source).lower().endswith(_YAML) and not str(source).endswith(_YAML) for source in sources):
-            where += "; Ansible reads an inventory only if its suffix .yml is in lower case"
+            where += "; Ansible reads an inventory only if its suffix .yml is lower case"
         return f"The inventory has no topologies, so there is nothing to do{where}. {_HINT}"
     if missing:
         return f"The inventory {absent}."

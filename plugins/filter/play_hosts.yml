@@ -13,14 +13,14 @@ DOCUMENTATION:
   options:
     _input:
       description:
-        - V(run) selects all topologies. It fails if there is none, or if an inventory is missing.
+        - V(run) selects all topologies. It fails if there are none, or if an inventory file does not exist.
         - V(report) selects one host that prints the report, and then the hosts that must fail.
       type: str
       choices: [run, report]
       required: true
     allow:
       description:
-        - For the playbook C(selfheal.cluster.check), the verdicts that count as whole.
+        - For the playbook C(selfheal.cluster.check), the verdicts to accept in addition to V(whole).
       type: list
       elements: str
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the role schedule has to know about its inventory files before it creates Kubernetes objects."""
+"""The filter that derives a schedule's Kubernetes settings, such as RBAC rules, from its inventory files."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def schedule_kubernetes(
     roles: dict[str, Any] | None = None,
     secrets: dict[str, str] | None = None,
 ) -> dict[str, Any]:
-    """See DOCUMENTATION in schedule_kubernetes.yml."""
+    """Return the cron expression, file contents, RBAC rules and checksum of a schedule. See schedule_kubernetes.yml."""
     try:
         files = {os.path.basename(path): _read(path) for path in plain(paths)}
         topologies = topologies_of(files)
@@ -41,14 +41,15 @@ def schedule_kubernetes(
 
 
 def _read(path: str) -> str:
-    """
-    :raises PluginError: it is not text.
+    """Return the text of a file.
+
+    :raises PluginError: the file is not valid UTF-8.
     """
     try:
         with open(path, encoding="utf-8") as file:
             return file.read()
     except UnicodeDecodeError:
-        raise PluginError(f"{path}: is not in UTF-8") from None
+        raise PluginError(f"{path}: is not valid UTF-8") from None
 
 
 class FilterModule:

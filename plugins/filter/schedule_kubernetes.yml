@@ -11,8 +11,8 @@ DOCUMENTATION:
   description:
     - For P(selfheal.cluster.schedule#role) only. It may change in any release.
     - Reads inventory files of P(selfheal.cluster.nodes#inventory) on the control host.
-    - Fails if a file contains a secret in plain text, since everyone who may read the ConfigMap could see it. It also fails if the
-      rights that a topology needs depend on a template.
+    - Fails if a file contains a secret in plain text, because anyone who can read the ConfigMap would see it. Also
+      fails if a template determines which permissions a topology needs.
   options:
     _input:
       description:
@@ -27,7 +27,7 @@ DOCUMENTATION:
       required: true
     namespace:
       description:
-        - The namespace in which it runs. It is also that of topologies without a namespace.
+        - The namespace in which the schedule runs. It is also the default namespace of the topologies.
       type: str
       required: true
     interval:
@@ -37,17 +37,18 @@ DOCUMENTATION:
       required: true
     loop:
       description:
-        - Whether one process runs continuously. Then any interval is possible.
+        - Whether the schedule is one long-running process instead of a CronJob. Any interval is then possible.
       type: bool
       default: false
     watch:
       description:
-        - The option C(watch) of M(selfheal.cluster.membership) for all topologies. V(auto) uses that of each topology.
+        - The option C(watch) of M(selfheal.cluster.membership) for all topologies. V(auto) uses each topology's own
+          setting.
       type: str
       default: auto
     roles:
       description:
-        - The rules of a Role for each namespace. By default they follow from the files.
+        - The RBAC rules for each namespace. By default they are derived from the files.
       type: dict
     secrets:
       description:
@@ -56,7 +57,7 @@ DOCUMENTATION:
       default: {}
 EXAMPLES: |
   ---
-  - name: Show which rights the topologies need
+  - name: Show which permissions the topologies need
     ansible.builtin.debug:
       msg: "{{ (['app.cluster.yml'] | selfheal.cluster.schedule_kubernetes('selfheal', 'ops', 60)).roles }}"
 RETURN:

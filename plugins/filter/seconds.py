@@ -14,7 +14,7 @@ from ..module_utils._model.errors import OptionError
 
 
 def seconds(given: Any, name: str = "duration", strict: bool = True) -> int | float | str:
-    """See DOCUMENTATION in seconds.yml."""
+    """Convert a duration to seconds. If ``strict`` is false, return the error message instead of raising it."""
     try:
         parsed = duration_of(str(name), given)
     except OptionError as error:

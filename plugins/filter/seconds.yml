@@ -20,7 +20,7 @@ DOCUMENTATION:
       required: true
     name:
       description:
-        - The first words of an error message, usually the name of the variable.
+        - The subject of the error message, usually the name of the variable.
       type: str
       default: duration
     strict:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds a secret of a topology in the text of its inventory file, where a task needs it."""
+"""The filter that reads a topology's secret from the text of its inventory file when a task needs it."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ..plugin_utils._inventory.raw_text import content_of
 
 
 def value_in_text(text: str, topology: str, option: str, key: str) -> Any:
-    """See DOCUMENTATION in value_in_text.yml."""
+    """Return one key of a topology's option from the text of an inventory file. See value_in_text.yml."""
     return content_of(str(text))["topologies"][topology][option][key]
 
 

@@ -4,13 +4,13 @@
 ---
 DOCUMENTATION:
   name: value_in_text
-  short_description: Internal - find a secret of a topology in the text of its inventory file
+  short_description: Internal - read a topology's secret from the text of its inventory file
   version_added: 0.1.0
   author:
     - The selfheal.cluster maintainers (@selfheal)
   description:
-    - The inventory plugin P(selfheal.cluster.nodes#inventory) puts it in the place of a secret that stands in the clear in an inventory file, so that
-      C(ansible-inventory) shows none. It may change in any release.
+    - The inventory plugin P(selfheal.cluster.nodes#inventory) replaces each plain-text secret with a call to this
+      filter, so that C(ansible-inventory) prints no secrets. The filter may change in any release.
   options:
     _input:
       description: The text of the file.
@@ -25,7 +25,7 @@ DOCUMENTATION:
       type: str
       required: true
     key:
-      description: The key in it.
+      description: The key within that option, such as C(cookie).
       type: str
       required: true
 EXAMPLES: |
@@ -39,6 +39,6 @@ EXAMPLES: |
         cookie: "{{ lookup('ansible.builtin.file', topology_file) | selfheal.cluster.value_in_text('chat', 'driver_config', 'cookie') }}"
 RETURN:
   _value:
-    description: The value, as it stands in the file.
+    description: The value as it is written in the file.
     type: raw
     sample: a secret

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One file that names the topologies: each becomes a host, and so do its discovered nodes."""
+"""The inventory plugin that creates a host for each topology in a file, and for each node that it discovers."""
 
 from __future__ import annotations
 
@@ -12,32 +12,33 @@ version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Reads a file that names topologies. Its name ends in C(.yml) or C(.yaml), by convention in C(.cluster.yml).
-    If the whole file is encrypted with Ansible Vault, its name has to end in C(cluster.yml) or C(cluster.yaml).
+  - Reads a file that defines topologies. The file name must end in C(.yml) or C(.yaml), by convention in
+    C(.cluster.yml). If the whole file is encrypted with Ansible Vault, the name must end in C(cluster.yml) or
+    C(cluster.yaml).
   - A top-level key that begins with C(x-) is ignored, so that it can hold YAML anchors.
-  - Each topology becomes a host in the group C(topologies), for the role P(selfheal.cluster.converge#role). Its
-    variables are the options in the file with the prefix C(topology_), such as C(topology_strategy), and
-    C(topology_directory), the directory of the file. Tasks for it run on the control node.
+  - Each topology becomes a host in the group C(topologies), for the role P(selfheal.cluster.converge#role). Tasks for
+    this host run on the controller. Each option becomes a host variable with the prefix C(topology_), such as
+    C(topology_strategy). C(topology_directory) is the directory of the file.
   - Each discovered node becomes a host C(<topology>.<node name>) in the group C(cluster_<topology>), with the variables
     C(node_name), C(node_address), C(node_port), C(node_state), C(node_attributes) and, if the address is known,
-    C(ansible_host). C(node_port) is none if the source gives no port. It is not the port for SSH.
-    C(node_attributes) is a dictionary with all other data of the source about the node.
-  - A colon in a node's name, as in an IPv6 address, is replaced by a dash in the name of its host, since a colon
-    separates the patterns of C(--limit) and C(hosts). Brackets are dropped. C(node_name) keeps both.
-    Files in C(host_vars) apply under either spelling; if both set a variable, the name with dashes wins.
-  - If O(strict=true) finds an error in one node, or if a condition of O(filters) fails for one, no node of this
-    topology becomes a host. A key of O(keyed_groups) that is a number, true or false is converted to text, such as
+    C(ansible_host). C(node_port) is the cluster port, not the SSH port, and is none if the source gives no port.
+    C(node_attributes) is a dictionary with any other data that the source has about the node.
+  - In host names, colons (as in IPv6 addresses) become dashes and brackets are dropped, because they have a special
+    meaning in C(--limit) and C(hosts) patterns. C(node_name) is unchanged. Files in C(host_vars) apply under either
+    spelling. If both set a variable, the file with dashes wins.
+  - If a condition in O(filters) raises an error for one node, or O(strict=true) finds an error in one node, no node of
+    that topology becomes a host. A O(keyed_groups) key that is a number or a boolean is converted to text, such as
     C(True).
-  - A topology cannot have the name of a group, since Ansible would run a play for the group on the control node. It
-    cannot have the name of another inventory's host either, unless that host is in the group C(topologies) there. Such
-    a topology gets no host, and the message at the end names it. Only inventories that were read before are checked.
-    For a group that comes later, Ansible itself shows a warning.
-  - A node does not become a host if a group, a topology, a node of another topology or another inventory's host has the
-    same name. The message at the end names it.
-  - It is an error if two files name the same topology.
-  - A topology that is invalid or whose discovery fails keeps its host if possible, and does not affect other
-    topologies. At the end the source fails with a message that lists all of them. A task that uses C(topology_strategy)
-    of an invalid one fails with the reason. Set E(ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true) to end the run
+  - A topology cannot have the name of a group, because a play for that group would then run on the controller. It also
+    cannot have the name of a host from another inventory, unless that host is in the group C(topologies). Such a
+    topology gets no host and is reported as an error. Only inventories that were read earlier are checked. Ansible
+    itself warns about a group in a later inventory.
+  - A node is skipped and reported as an error if its host name is already used by a group, a topology, another node or
+    a host from another inventory.
+  - It is an error if two files define the same topology.
+  - A topology that is invalid, or whose discovery fails, keeps its host if possible and does not affect other
+    topologies. Each problem is printed as an error after the file is read, and a task that uses C(topology_strategy) of
+    an invalid topology fails with the reason. Set E(ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED=true) to abort the run
     instead.
   - A secret that is a template in the file stays a template in the host's variables. A secret in plain text, or in a
     file that is encrypted with Ansible Vault, is read from the file when a task needs it.
@@ -53,20 +54,21 @@ options:
     choices: [selfheal.cluster.nodes]
   topologies:
     description:
-      - The topologies, each with its options by name. The options are those of M(selfheal.cluster.membership),
-        C(strategy), C(config), C(driver), C(driver_config), C(connect), C(disconnect), C(list_nodes), C(policy),
-        C(max_rounds), C(fail_on), C(full), C(duration), C(interval), C(watch), C(memory), C(paused_until) and
-        C(lock_timeout), and more options of the role P(selfheal.cluster.converge#role), C(on_join), C(on_leave),
-        C(on_verdict), C(on_awaiting_start), C(list_nodes_tasks), C(connect_tasks), C(disconnect_tasks),
-        C(facts) and C(own_variables).
-      - A relative path of a task file starts at the directory of this file.
+      - The options of each topology, keyed by topology name.
+      - The options of M(selfheal.cluster.membership) that can be set here are C(strategy), C(config), C(driver),
+        C(driver_config), C(connect), C(disconnect), C(list_nodes), C(policy), C(max_rounds), C(fail_on), C(full),
+        C(duration), C(interval), C(watch), C(memory), C(paused_until) and C(lock_timeout).
+      - The role P(selfheal.cluster.converge#role) adds C(on_join), C(on_leave), C(on_verdict), C(on_awaiting_start),
+        C(list_nodes_tasks), C(connect_tasks), C(disconnect_tasks), C(facts) and C(own_variables), and documents them
+        with the prefix C(topology_).
+      - The path of a task file is relative to the directory of the inventory file.
       - The templates in C(strategy) and C(config) are resolved when the nodes are discovered. They can use extra
         variables and lookups.
     type: dict
     required: true
   discover:
     description:
-      - Whether nodes are discovered. With V(false) the inventory has the topologies only, which is enough to converge
+      - Whether to discover nodes. With V(false) the inventory contains only the topologies, which is enough to converge
         them.
     type: bool
     default: true
@@ -81,9 +83,9 @@ options:
     elements: dict
     default: []
 notes:
-  - The cache contains only nodes of complete discoveries, and never a secret option. If a topology is in the cache, no
-    request is made for it. A topology whose C(strategy) or C(config) has changed is discovered again. So is one whose
-    kubeconfig or environment now leads to another API server, context or namespace.
+  - The cache holds only the nodes of complete discoveries, and never a secret. The source of a cached topology is not
+    queried. A topology is discovered again if its C(strategy) or C(config) changes, or if its kubeconfig or environment
+    selects a different API server, context or namespace.
 seealso:
   - module: selfheal.cluster.membership
   - module: selfheal.cluster.nodes_info
@@ -109,7 +111,7 @@ topologies:
       query: web.example.net
       node_basename: web
 
-# Leave out what is about to go, and group by state
+# Skip terminating nodes, and group the others by state
 filters:
   - exclude: node_state == 'terminating'
 keyed_groups:
@@ -136,15 +138,15 @@ from ..module_utils._config.topology import source_params
 from ..module_utils._model.nodes import COMPLETE
 from ..module_utils._model.options import Source
 from ..plugin_utils._inventory.cluster_file import (
-    TAKEN_NAMES,
+    RESERVED_NAMES,
     check_filters,
     check_keys,
     check_name,
     check_one_file,
     check_top_level,
-    filed_vars,
     host_name,
     host_vars,
+    load_host_vars,
     problem_vars,
 )
 from ..plugin_utils._inventory.problems import InventoryProblems
@@ -158,15 +160,16 @@ from ..plugin_utils._inventory.source_options import (
     without_secrets,
 )
 
-_AT_ONCE = 8
-_KEY = trust_as_template("__keyed_group")
-_FILES: MutableMapping[Any, dict[str, dict[str, str]]] = WeakKeyDictionary()
-"""For each inventory: topology name -> the real paths of the files that name it. A plugin instance reads only one."""
+_MAX_CONCURRENT_DISCOVERIES = 8
+_KEYED_GROUP_VARIABLE = trust_as_template("__keyed_group")
+_FILES_BY_INVENTORY: MutableMapping[Any, dict[str, dict[str, str]]] = WeakKeyDictionary()
+"""For each inventory, the files that define each topology. It is global because a plugin instance reads only one file.
+"""
 
 
 class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
     NAME = "selfheal.cluster.nodes"
-    # Ansible's parse() sets them, before anything here asks for one.
+    # Ansible's parse() sets these attributes before they are used.
     inventory: InventoryData
     loader: DataLoader
     templar: Any
@@ -182,7 +185,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             self._read(path, cache)
         except (PluginError, AnsibleError) as error:
             self._problems.add(self._problems.text(error))
-        self._problems.tell()
+        self._problems.report()
 
     def _read(self, path: str, cache: bool) -> None:
         self._check_file(path)
@@ -193,16 +196,16 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
             found = self._fetch(topologies, path, cache)
             for topology in topologies:  # in the order of the file, whichever of them were in the cache
                 if topology in found:
-                    self._try(topology, self._add_nodes, topology, found[topology])
+                    self._call_and_collect_errors(topology, self._add_nodes, topology, found[topology])
 
     def _check_file(self, path: str) -> None:
-        """Check the file before Ansible reads it: that ignores an unknown option and then reports a missing one."""
+        """Check the file's top-level keys first. Ansible would ignore a misspelt option and report a missing one."""
         given = content_of(self.loader.get_text_file_contents(path).rstrip())  # as the lookup ``file`` returns it
         if isinstance(given, Mapping) and given.get("plugin") == self.NAME:
             check_top_level(given, self.option_definitions)
 
-    def _try(self, topology: str, function: Callable[..., Any], *args: Any) -> Any:
-        """Call the function. An exception of one topology must not hide the topologies after it."""
+    def _call_and_collect_errors(self, topology: str, function: Callable[..., Any], *args: Any) -> Any:
+        """Call the function and record its error instead of raising, so that the other topologies are still read."""
         try:
             return function(*args)
         except PluginError as error:
@@ -212,82 +215,85 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return None
 
     def _add_topologies(self, path: str) -> dict[str, Mapping[str, Any]]:
-        """
-        :returns: the options of the topologies whose nodes can be discovered.
-        """
+        """Add a host for each topology, and return the options of the valid topologies."""
         self.inventory.add_group("topologies")
         groups: dict[str, str] = {}
         valid = {}
         for topology, options in self.get_option("topologies").items():
-            if self._try(topology, self._add_topology, path, topology, options):
+            if self._call_and_collect_errors(topology, self._add_topology, path, topology, options):
                 if groups.setdefault(_group_of(topology), topology) == topology:
                     valid[topology] = options
                 else:
                     other = groups[_group_of(topology)]
-                    self._problems.add(f"topology {topology!r}: its group would be that of {other!r}, rename one")
+                    self._problems.add(f"topology {topology!r}: its group name clashes with {other!r}. Rename one.")
         return valid
 
     def _add_topology(self, path: str, topology: str, options: Any) -> bool:
         check_name(topology)
-        self._check_free(topology)
-        host = self._host(topology, "topologies")
+        self._check_name_unused(topology)
+        host = self._add_host(topology, "topologies")
         try:
             check_one_file(topology, self._files_of(topology, path))
             check_keys(topology, options)
         except PluginError as error:
             problem = self._problems.text(error, topology)
-            self._problems.add(problem, told_when_used=True)
+            self._problems.add(problem, reported_on_use=True)
             _set_vars(host, problem_vars(problem))
             return False
         _set_vars(host, host_vars(path, topology, options, self.templar.is_template))
         return True
 
     def _files_of(self, topology: str, path: str) -> list[str]:
-        """The files of this inventory that name the topology, each once, this one included."""
-        files = _FILES.setdefault(self.inventory, {}).setdefault(topology, {})
+        """Record that ``path`` defines the topology, and return all files of this inventory that do."""
+        files = _FILES_BY_INVENTORY.setdefault(self.inventory, {}).setdefault(topology, {})
         files.setdefault(os.path.realpath(path), path)
         return list(files.values())
 
-    def _check_free(self, topology: str) -> None:
-        """
-        :raises PluginError: another inventory has a host of this name, whose tasks would now run on the control node.
+    def _check_name_unused(self, topology: str) -> None:
+        """Check that the topology's name is not already used in the inventory.
+
+        :raises PluginError: a group or a host has this name, and its tasks would now run on the controller.
         """
         known = self.inventory.hosts.get(topology)
         if known and any(group.name == "topologies" for group in known.get_groups()):
             return
         if topology in self.inventory.groups:
             raise PluginError(
-                f"topology {topology!r}: is the name of a group. A play for 'hosts: {topology}' would no longer run on"
-                " its hosts, but on the control node, for the topology. Rename one"
+                f"topology {topology!r}: a group has the same name, so a play for 'hosts: {topology}' would run on the"
+                " controller instead of on the group's hosts. Rename the topology or the group."
             )
         if known:
             raise PluginError(
-                f"topology {topology!r}: another inventory has a host of that name, which would become a local one."
-                " Rename one, or if they are meant to be the same, put that host into the group 'topologies'"
+                f"topology {topology!r}: another inventory has a host with the same name, and its tasks would run on"
+                " the controller. Rename one of them, or add that host to the group 'topologies' if it is the topology."
             )
 
-    def _host(self, name: str, group: str) -> Host:
-        """The host. Variables are set on this object, never by its name, by which Ansible would find a group first."""
+    def _add_host(self, name: str, group: str) -> Host:
+        """Add a host and return it. Set variables on this object, because a lookup by name would find a group first."""
         return self.inventory.hosts[self.inventory.add_host(name, group)]
 
     def _fetch(
         self, topologies: Mapping[str, Mapping[str, Any]], path: str, cache: bool
     ) -> dict[str, list[dict[str, Any]]]:
-        """The nodes of each topology, from the cache if it has them, else from the sources, all concurrently."""
+        """Return the nodes of each topology, from the cache or else by querying the sources concurrently."""
         use_cache = self.get_option("cache")
         keys: dict[str, str | None] = {}
         found: dict[str, list[dict[str, Any]]] = {}
-        with ThreadPoolExecutor(_AT_ONCE) as pool:
-            asked = {}
+        with ThreadPoolExecutor(_MAX_CONCURRENT_DISCOVERIES) as pool:
+            futures = {}
             for topology, options in topologies.items():
-                key = self._try(topology, self._cache_key, path, topology, options) if use_cache else None
+                key = (
+                    self._call_and_collect_errors(topology, self._cache_key, path, topology, options)
+                    if use_cache
+                    else None
+                )
                 if key and cache and key in self._cache:
                     found[topology] = self._cache[key]["nodes"]
-                elif source := self._try(topology, self._source, topology, options):
+                elif source := self._call_and_collect_errors(topology, self._source, topology, options):
                     keys[topology] = key
-                    asked[topology] = pool.submit(discovery_from, source)
-        for topology, answer in asked.items():
-            discovery = self._try(topology, answer.result)
+                    futures[topology] = pool.submit(discovery_from, source)
+        for topology, answer in futures.items():
+            discovery = self._call_and_collect_errors(topology, answer.result)
             if discovery is not None:
                 found[topology] = nodes_with_warnings(topology, discovery)
                 if (key := keys[topology]) and discovery.status == COMPLETE:
@@ -295,7 +301,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return found
 
     def _cache_key(self, path: str, topology: str, options: Mapping[str, Any]) -> str:
-        """The secrets are no part of it, and not even looked up."""
+        """Return the topology's cache key. Secrets are not part of the key and are not resolved."""
         params = without_secrets(self._templated(without_secrets(options)))
         return f"{self.get_cache_key(path)}_{digest_of(topology, params)}"
 
@@ -309,21 +315,24 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
         if (name := _group_of(topology)) in self.inventory.hosts:
-            raise PluginError(f"topology {topology!r}: its group {name!r} has the name of a host, rename one")
+            raise PluginError(f"topology {topology!r}: its group {name!r} has the same name as a host. Rename one.")
         before, is_new = set(self.inventory.hosts), name not in self.inventory.groups
         group = self.inventory.add_group(name)
         try:
             for node in nodes:
                 variables = {f"node_{key}": value for key, value in {"port": None, **node}.items()}
-                if self._is_wanted(variables) and self._try(topology, self._check_node, topology, node["name"]):
+                if self._is_wanted(variables) and self._call_and_collect_errors(
+                    topology, self._check_node, topology, node["name"]
+                ):
                     self._add_node(topology, group, variables)
         except AnsibleError as error:
-            # A play on some of a cluster's nodes would pass for one on all of them.
+            # Remove the nodes added so far. A play on only some of the nodes would look like a play on the whole
+            # cluster.
             for host in set(self.inventory.hosts) - before:
                 self.inventory.remove_host(self.inventory.hosts[host])
             if is_new:
                 self.inventory.remove_group(self.inventory.groups[group])
-            raise PluginError(f"topology {topology!r}: {error}; so none of its nodes is a host") from None
+            raise PluginError(f"topology {topology!r}: {error}; none of its nodes was added as a host") from None
 
     def _is_wanted(self, variables: Mapping[str, Any]) -> bool:
         self.templar.available_variables = variables
@@ -334,23 +343,24 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return True
 
     def _check_node(self, topology: str, node: str) -> bool:
-        """
-        :raises PluginError: its host's name is taken, in this file or in another inventory.
+        """Check that the node's host name is unused, and return True.
+
+        :raises PluginError: this file or another inventory already uses the name.
         """
         name = host_name(topology, node)
         known = self.inventory.hosts.get(name)
-        if name in TAKEN_NAMES or name in self.inventory.groups or (known and known.vars.get("node_name") != node):
+        if name in RESERVED_NAMES or name in self.inventory.groups or (known and known.vars.get("node_name") != node):
             other = known.vars.get("node_name") if known else None
-            whose = f"of the host of node {other!r}" if other else "of a group, or of a host that is not this node"
+            owner = f"node {other!r}" if other else "a group or another host"
             raise PluginError(
-                f"topology {topology!r}: node {node!r}: becomes no host, since {name!r} is already the name {whose}."
-                " Rename the topology"
+                f"topology {topology!r}: node {node!r} is skipped, because its host name {name!r} is already used by"
+                f" {owner}. Rename the topology."
             )
         return True
 
     def _add_node(self, topology: str, group: str, variables: Mapping[str, Any]) -> None:
         name = host_name(topology, variables["node_name"])
-        host = self._host(name, group)
+        host = self._add_host(name, group)
         _set_vars(host, variables)
         if variables["node_address"]:
             host.set_variable("ansible_host", variables["node_address"])
@@ -366,16 +376,16 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 key = entry.get("key") if isinstance(entry, Mapping) else entry
                 self._problems.add(f"topology {topology!r}: keyed_groups: key {str(key)!r}: {error}")
         if ":" in variables["node_name"]:
-            _set_vars(host, filed_vars(self.loader, self._path, f"{topology}.{variables['node_name']}"))
+            _set_vars(host, load_host_vars(self.loader, self._path, f"{topology}.{variables['node_name']}"))
 
     def _add_to_keyed_group(self, entry: Any, variables: Mapping[str, Any], host: str, strict: bool) -> None:
-        """What is a number, true or false counts as its text, as with ``| string``. Ansible makes no group of it."""
+        """Add the host to a keyed group. Convert a number or boolean key to text, since Ansible would make no group."""
         try:
             value = self._compose(entry["key"], variables)
-        except Exception:  # whether that is an error is for Ansible to say
+        except Exception:  # Ansible decides below whether this is an error
             value = None
         if isinstance(value, (bool, int, float)):
-            entry, variables = {**entry, "key": _KEY}, {**variables, _KEY: str(value)}
+            entry, variables = {**entry, "key": _KEYED_GROUP_VARIABLE}, {**variables, _KEYED_GROUP_VARIABLE: str(value)}
         self._add_host_to_keyed_groups([entry], variables, host, strict=strict)
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Discovered nodes in a template."""
+"""The lookup plugin that returns the discovered nodes of topologies."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Asks the source of a topology which nodes should be in the cluster.
-  - A source that cannot be read is an error, never an empty list. A source that was read in part gives a warning.
+  - Queries the source of a topology for the nodes that should be in the cluster.
+  - A source that cannot be read is an error, never an empty list. A partial discovery causes a warning.
   - Discovered data is never evaluated as a template.
 extends_documentation_fragment:
   - selfheal.cluster.discovery
 options:
   _terms:
     description:
-      - Topologies, each a dictionary of the options below. An option that a dictionary lacks is taken from the options
-        of the lookup. Without any dictionary the options of the lookup are one topology.
+      - The topologies, each a dictionary with the keys O(topology), O(strategy) and O(config). The lookup's keyword
+        arguments fill in missing keys. If no dictionary is given, the keyword arguments alone define one topology.
     type: list
     elements: dict
   strategy:
@@ -33,7 +33,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: The names that DNS lists
+- name: Show the node names that DNS lists
   ansible.builtin.debug:
     msg: "{{ query('selfheal.cluster.nodes', strategy='dns', config=config) | map(attribute='name') }}"
   vars:
@@ -41,7 +41,7 @@ EXAMPLES = r"""
       query: web.example.net
       node_basename: web
 
-- name: The addresses of all ready nodes of the topologies in the inventory
+- name: Show the addresses of the ready nodes of each topology in the inventory
   ansible.builtin.debug:
     msg: >-
       {{ query('selfheal.cluster.nodes', topology=item, strategy=hostvars[item].topology_strategy,
@@ -52,7 +52,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _list:
-  description: The nodes of all topologies, each a dictionary with C(name), C(address), C(state) and C(attributes).
+  description: The nodes of all topologies, each a dictionary as in RV(selfheal.cluster.nodes_info#module:nodes).
   type: list
   elements: dict
   sample:
@@ -84,7 +84,7 @@ class LookupModule(LookupBase):
             for term in terms or [{}]:
                 if not isinstance(term, Mapping):
                     options = ", ".join(_OPTIONS)
-                    raise AnsibleLookupError(f"{term!r} is not a topology, which is a dictionary of {options}")
+                    raise AnsibleLookupError(f"{term!r} is not a topology. Pass a dictionary with {options}.")
                 nodes += _discovered({**shared, **term})
         finally:
             _remove_client_files()

@@ -32,6 +32,6 @@ def test_misspelt_policy_variable_fails_the_run(rows: list[Row], tmp_path: Path)
             result = run.of("chat", MEMBERSHIP)
             five.results.append({"status": "none", "pruned": [], "reasons": [], "warnings": [], **result})
         assert run.code != 0
-        assert "topology_polcy: is not a variable of a topology; did you mean topology_policy?" in result["msg"]
+        assert "topology_polcy: is not a topology variable; did you mean topology_policy?" in result["msg"]
         # Control: without prune: false, the node is pruned.
         assert {action["node"] for action in five.run()["pruned"]} == {five.nodes[4].name}

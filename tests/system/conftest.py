@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the tests of the entry points share."""
+"""Fixtures and collection hooks that the system tests share."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def ansible(tmp_path: Path) -> Ansible:
 
 @pytest.fixture
 def controller() -> Iterator[Awx]:
-    """The double of AWX."""
+    """Yield a running test double of AWX."""
     with awx() as running:
         yield running
 
@@ -38,13 +38,13 @@ def schedule(controller: Awx, tmp_path: Path) -> Scheduler:
 
 @pytest.fixture(scope="session")
 def rabbits() -> Iterator[Rabbits]:
-    """Fresh nodes of RabbitMQ, by their number."""
+    """Yield a function that returns the given number of fresh RabbitMQ nodes."""
     with rabbits_again() as take:
         yield take
 
 
-# What these test touches no Ansible, unless they take the fixture above.
-_CORE = (
+# Tests in these files do not use Ansible, unless they take the fixture "ansible".
+_CORE_FILES = (
     "test_converge_",
     "test_dns",
     "test_ejabberd",
@@ -65,25 +65,25 @@ _CORE = (
 )
 
 
-_FOR_THE_DOUBLE = pytest.StashKey[Counter[str]]()
+_DESELECTED_REASONS = pytest.StashKey[Counter[str]]()
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     for item in items:
-        if item.path.name.startswith(_CORE) and "ansible" not in getattr(item, "fixturenames", ()):
+        if item.path.name.startswith(_CORE_FILES) and "ansible" not in getattr(item, "fixturenames", ()):
             item.add_marker("core")
     if "TEST_KUBECONFIG" in os.environ:
-        _leave_out_those_for_the_double(config, items)
+        _deselect_tests_that_need_the_double(config, items)
 
 
-def _leave_out_those_for_the_double(config: pytest.Config, items: list[pytest.Item]) -> None:
-    left_out = [item for item in items if item.get_closest_marker("double")]
-    reasons = (mark.args[0] for item in left_out if (mark := item.get_closest_marker("double")))
-    config.stash[_FOR_THE_DOUBLE] = Counter(reasons)
-    config.hook.pytest_deselected(items=left_out)
-    items[:] = [item for item in items if item not in left_out]
+def _deselect_tests_that_need_the_double(config: pytest.Config, items: list[pytest.Item]) -> None:
+    deselected = [item for item in items if item.get_closest_marker("double")]
+    reasons = (mark.args[0] for item in deselected if (mark := item.get_closest_marker("double")))
+    config.stash[_DESELECTED_REASONS] = Counter(reasons)
+    config.hook.pytest_deselected(items=deselected)
+    items[:] = [item for item in items if item not in deselected]
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    for reason, count in config.stash.get(_FOR_THE_DOUBLE, Counter()).items():
-        terminalreporter.line(f"left out, as they need the double of Kubernetes: {count} tests: {reason}")
+    for reason, count in config.stash.get(_DESELECTED_REASONS, Counter()).items():
+        terminalreporter.line(f"deselected because they need the Kubernetes test double: {count} tests: {reason}")

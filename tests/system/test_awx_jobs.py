@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the guide of AWX has its readers make, run by ansible-runner the way AWX runs it, on real nodes."""
+"""Tests of the AWX guide's examples on real nodes, run with ansible-runner as AWX would run them."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def clusters() -> Iterator[tuple[list[Beam], list[Beam]]]:
 
 
 def _replace(file: Path, old: str, new: str) -> None:
-    """What readers replace by their own."""
+    """Replace a placeholder in an example file, as a reader of the guide would."""
     assert old in file.read_text(), f"{old} is not in {file}"
     file.write_text(file.read_text().replace(old, new))
 
@@ -47,7 +47,7 @@ def _names(nodes: list[Beam]) -> str:
 
 
 def _repository(directory: Path, chat: list[Beam], web: list[Beam]) -> Path:
-    """docs/examples/awx, with a second cluster."""
+    """Copy docs/examples/awx into a new repository, and add a second cluster."""
     repository = directory / "repository"
     shutil.copytree(ROOT / "docs" / "examples" / "awx", repository)
     file = repository / "chat.cluster.yml"
@@ -59,7 +59,7 @@ def _repository(directory: Path, chat: list[Beam], web: list[Beam]) -> Path:
 
 
 def _schedule(directory: Path, controller: Awx, options: Mapping[str, Any]) -> Ansible:
-    """docs/examples/awx/schedule.yml, as its readers run it."""
+    """Run docs/examples/awx/schedule.yml against the AWX double."""
     playbook = directory / "repository" / "schedule.yml"
     cookie = directory / "cookie"
     cookie.write_text(COOKIE)
@@ -77,15 +77,15 @@ def _check(job: Job, topology: str, changed: bool) -> None:
     assert set(job.changed) == ({topology} if changed else set()), job.output
     row = f"{topology} whole 2/2 1 0 0 {'connected 1' if changed else '-'}"
     assert row in " ".join(job.output.split()), job.output
-    told = job.stats["artifact_data"]["selfheal_cluster"][topology]
-    assert (told["verdict"], len(told["connected"])) == ("whole", int(changed))
+    stats = job.stats["artifact_data"]["selfheal_cluster"][topology]
+    assert (stats["verdict"], len(stats["connected"])) == ("whole", int(changed))
     assert changed or job.rows <= 15, job.output
     for file, content in job.files.items():
         assert COOKIE.encode() not in content, f"the cookie is in {file.name}"
 
 
 @pytest.mark.extended
-def test_from_an_empty_awx_to_healed_clusters(
+def test_example_schedule_heals_clusters_with_sliced_jobs(
     tmp_path: Path, controller: Awx, clusters: tuple[list[Beam], list[Beam]]
 ) -> None:
     chat, web = clusters
@@ -93,7 +93,7 @@ def test_from_an_empty_awx_to_healed_clusters(
     _schedule(tmp_path, controller, {"schedule_awx_slices": 2})
     jobs = Jobs(controller, tmp_path)
 
-    # A slice has its share of the topologies, and sees no other
+    # Each slice sees only its own topologies
     jobs.update_inventory("chat.cluster.yml")
     assert list(jobs.hosts()) == ["chat", "web"]
     first, second = jobs.launch("selfheal")
@@ -106,13 +106,13 @@ def test_from_an_empty_awx_to_healed_clusters(
     _check(limited, "chat", changed=False)
     assert "web" not in limited.output
 
-    # The environment that AWX itself gives to an update of an inventory names no place of collections
+    # AWX's own environment for an inventory update sets no usable collections path
     with pytest.raises(UpdateFailed, match=r"unknown plugin 'selfheal\.cluster\.nodes'"):
         jobs.update_inventory("chat.cluster.yml", ANSIBLE_COLLECTIONS_PATH="")
 
 
 @pytest.mark.long
-def test_a_person_agrees_before_a_node_goes(
+def test_prune_workflow_waits_for_approval(
     tmp_path: Path, controller: Awx, clusters: tuple[list[Beam], list[Beam]]
 ) -> None:
     chat, web = clusters
@@ -134,20 +134,20 @@ def test_a_person_agrees_before_a_node_goes(
     (scheduled,) = jobs.launch("selfheal", limit="chat")
     assert (is_whole(chat), scheduled.stats["artifact_data"]["selfheal_cluster"]["chat"]["pruned"]) == (True, [])
 
-    asked: list[str] = []
+    approval_outputs: list[str] = []
 
     def refuse(job: Job) -> bool:
-        asked.append(job.output)
+        approval_outputs.append(job.output)
         return False
 
     jobs.launch_workflow("selfheal prune", refuse, limit="chat")
-    assert f"would prune {stray.name}" in " ".join(asked[0].split())
+    assert f"would prune {stray.name}" in " ".join(approval_outputs[0].split())
     assert is_whole(chat)
     jobs.launch_workflow("selfheal prune", lambda _job: True, limit="chat")
     assert not stray.peers()
 
 
-def test_a_discovery_that_fails_fails_the_update_and_removes_no_host(
+def test_failed_discovery_fails_the_inventory_update_and_removes_no_host(
     tmp_path: Path, controller: Awx, clusters: tuple[list[Beam], list[Beam]]
 ) -> None:
     chat, web = clusters
@@ -173,6 +173,6 @@ def test_a_discovery_that_fails_fails_the_update_and_removes_no_host(
         jobs.update_inventory("chat.cluster.yml")
     assert jobs.hosts() == before
 
-    # Without discovery the same file is read, and its template is resolved in the job
+    # With discovery off the file is accepted, because its template is resolved only in the job
     jobs.update_inventory("chat.cluster.yml", SELFHEAL_CLUSTER_DISCOVER="false")
     assert sorted(jobs.hosts()) == ["chat", "web"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the backend awx has to get right: the double refuses, and passes over, what AWX 24.6.1 does."""
+"""Tests that the AWX double rejects and ignores the same things as AWX 24.6.1."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from tests.harness.awx.api import API, TOKEN, Awx, awx
 from tests.harness.paths import ROOT
 
 _URL = "https://git.test/clusters.git"
-_DUE = "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL=1"
+_RRULE = "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL=1"
 
 
 class Client:
-    """With a project, an inventory and a job template."""
+    """A client of the AWX double that starts with a project, an inventory and a job template."""
 
     def __init__(self, controller: Awx, directory: Path) -> None:
         self.controller = controller
@@ -48,7 +48,7 @@ class Client:
         return str(json.loads(caught.value.read()))
 
     def updated(self, kind: str, number: int) -> str:
-        """The log of an update that has ended."""
+        """Run an update to its end, and return its status and log."""
         update = self.post(f"{kind}/{number}/update")
         path = update["url"].removeprefix(API).rstrip("/")
         statuses = [update["status"]]
@@ -81,25 +81,25 @@ def client(tmp_path: Path) -> Iterator[Client]:
         yield Client(controller, tmp_path)
 
 
-def test_schedules(client: Client) -> None:
-    def refused(rrule: str = _DUE, **fields: Any) -> str:
+def test_double_validates_schedules_like_awx(client: Client) -> None:
+    def refused(rrule: str = _RRULE, **fields: Any) -> str:
         return client.refused(
             "schedules", **{"name": "x", "unified_job_template": client.template, "rrule": rrule, **fields}
         )
 
-    assert "SECONDLY is not supported" in refused(_DUE.replace("MINUTELY", "SECONDLY"))
-    assert "INTERVAL required in rrule" in refused(_DUE.replace(";INTERVAL=1", ""))
-    assert "One or more rule required in rrule" in refused(_DUE.replace("RRULE:", ""))
-    assert "DTSTART cannot be a naive datetime" in refused(_DUE.replace("Z ", " "))
+    assert "SECONDLY is not supported" in refused(_RRULE.replace("MINUTELY", "SECONDLY"))
+    assert "INTERVAL required in rrule" in refused(_RRULE.replace(";INTERVAL=1", ""))
+    assert "One or more rule required in rrule" in refused(_RRULE.replace("RRULE:", ""))
+    assert "DTSTART cannot be a naive datetime" in refused(_RRULE.replace("Z ", " "))
     assert "Valid DTSTART required" in refused("RRULE:FREQ=MINUTELY;INTERVAL=1")
     assert "Prompt on Launch" in refused(extra_data={"x": 1})
     assert "not configured to prompt on launch" in refused(limit="chat")
     without = client.post("job_templates", **client.job_template(name="no inventory"))["id"]
     assert "inventory is missing or undefined" in refused(unified_job_template=without)
-    assert client.post("schedules", name="x", unified_job_template=client.template, rrule=_DUE)["enabled"] is True
+    assert client.post("schedules", name="x", unified_job_template=client.template, rrule=_RRULE)["enabled"] is True
 
 
-def test_credentials(client: Client) -> None:
+def test_double_validates_credentials_like_awx(client: Client) -> None:
     def of(env: dict[str, str], **fields: Any) -> dict[str, Any]:
         inputs = {"fields": [{"id": "COOKIE", "label": "COOKIE", "secret": True}]}
         injectors = {"file": {"template.COOKIE": "{{ COOKIE }}"}, "env": env}
@@ -115,7 +115,7 @@ def test_credentials(client: Client) -> None:
     assert "unexpected" in client.refused("credentials", name="x", credential_type=made["id"], inputs={"OTHER": "x"})
 
 
-def test_inventory_sources(client: Client) -> None:
+def test_inventory_update_needs_a_galaxy_credential_and_a_collections_path(client: Client) -> None:
     manual = client.post("projects", name="manual", organization=client.organization)["id"]
     fields = {"name": "x", "inventory": client.inventory, "source": "scm", "source_path": "chat.cluster.yml"}
     assert "manual project" in client.refused("inventory_sources", source_project=manual, **fields)
@@ -130,7 +130,7 @@ def test_inventory_sources(client: Client) -> None:
         )
         return client.updated("inventory_sources", source["id"])
 
-    # Without a Galaxy credential the update of the project succeeds, and has passed over its requirements
+    # Without a Galaxy credential, the project update succeeds but silently ignores the requirements file
     assert "unknown plugin" in updated(**environment)
     galaxy = client.controller.one("credentials", name="Ansible Galaxy")["id"]
     client.controller.get("organizations", client.organization)["galaxy_credentials"] = [galaxy]
@@ -139,9 +139,9 @@ def test_inventory_sources(client: Client) -> None:
     assert updated(**environment).startswith("successful")
 
 
-def test_job_templates(client: Client) -> None:
+def test_double_reports_a_missing_playbook_and_a_failed_project_update(client: Client) -> None:
     assert "Playbook not found" in client.refused("job_templates", **client.job_template(playbook="other.yml"))
-    # A second update leaves a project that failed as it is, which is why the role looks
+    # A later update can fail and leave the project failed, which is why the role checks the outcome
     del client.controller.repositories[_URL]
     assert "not found" in client.updated("projects", client.project)
     assert client.get(f"projects/{client.project}")["status"] == "failed"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbook check: a line a topology, and an exit code for monitors."""
+"""Tests for the playbook ``check``, which prints one line per topology and sets an exit code for monitoring."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.harness.erlang.beam import COOKIE, Beam, beams, join
 from tests.harness.paths import ROOT
 
 CHECK = "selfheal.cluster.check"
-UNTOLD = {
+UNREACHABLE_SOURCE = {
     "strategy": "dns",
     "config": {"query": "x.test", "node_basename": "x", "nameservers": ["127.0.0.1"], "port": 1},
     "driver_config": {"cookie": COOKIE},
@@ -38,11 +38,11 @@ def _topology(nodes: list[Beam]) -> dict[str, Any]:
 
 @pytest.fixture(scope="module")
 def topologies() -> Iterator[Mapping[str, Any]]:
-    """One that is whole, one that is split, one whose nodes are gone, one whose source is silent."""
+    """Yield four topologies: whole, split, with unreachable nodes, and with an unreachable source."""
     with beams(2) as whole, beams(2, basename="web") as split:
         join(whole)
         gone = {**_topology(whole), "config": {"nodes": ["app@127.0.0.99"]}}
-        yield {"chat": _topology(whole), "web": _topology(split), "gone": gone, "pay": UNTOLD}
+        yield {"chat": _topology(whole), "web": _topology(split), "gone": gone, "pay": UNREACHABLE_SOURCE}
 
 
 @pytest.fixture
@@ -66,7 +66,9 @@ def inventory(tmp_path: Path, topologies: Mapping[str, Any]) -> str:
         ("all", "split,discovery_failed,no_node_answers", 0),
     ],
 )
-def test_the_exit_code(ansible: Ansible, inventory: str, limit: str, allow: str | None, code: int) -> None:
+def test_exit_code_follows_the_worst_verdict_that_is_not_allowed(
+    ansible: Ansible, inventory: str, limit: str, allow: str | None, code: int
+) -> None:
     allowed = [] if allow is None else ["-e", allow if allow.startswith("{") else f"check_allow={allow}"]
     run = ansible.playbook(CHECK, "-i", inventory, "--limit", limit, *allowed)
     assert run.code == code, run.output
@@ -81,7 +83,7 @@ def test_each_topology_is_a_line_under_each_callback(
 ) -> None:
     output = tmp_path / "check.json"
     environment = {"ANSIBLE_STDOUT_CALLBACK": callback, "ANSIBLE_DISPLAY_OK_HOSTS": "false"}
-    # Of the callback oneline, which is the user's choice.
+    # The callback oneline is deprecated, but users may still choose it.
     environment["ANSIBLE_DEPRECATION_WARNINGS"] = "false"
     run = ansible.playbook(CHECK, "-i", inventory, "-e", f"check_output={output}", **environment)
     assert run.code == 4, run.output
@@ -96,9 +98,9 @@ def test_each_topology_is_a_line_under_each_callback(
     ]
     if stream == "stderr":
         assert json.loads(run.stdout)["stats"]
-    told = json.loads(output.read_text())
-    assert told["code"] == 4
-    assert {name: (of["code"], of["verdict"]) for name, of in told["topologies"].items()} == {
+    document = json.loads(output.read_text())
+    assert document["code"] == 4
+    assert {name: (of["code"], of["verdict"]) for name, of in document["topologies"].items()} == {
         "chat": (0, "whole"),
         "gone": (4, "no_node_answers"),
         "pay": (4, "discovery_failed"),
@@ -107,7 +109,7 @@ def test_each_topology_is_a_line_under_each_callback(
     assert COOKIE not in run.output + output.read_text()
 
 
-def test_an_inventory_without_topologies_could_not_be_told(ansible: Ansible, inventory: str, tmp_path: Path) -> None:
+def test_inventory_without_topologies_exits_with_code_4(ansible: Ansible, inventory: str, tmp_path: Path) -> None:
     missing = str(tmp_path / "missing.cluster.yml")
     for sources in (
         ["-i", missing],
@@ -117,10 +119,10 @@ def test_an_inventory_without_topologies_could_not_be_told(ansible: Ansible, inv
     ):
         run = ansible.playbook(CHECK, *sources)
         assert run.code == 4, run.output
-        assert "missing.cluster.yml is not there" in run.text or "has no topologies" in run.text
+        assert "missing.cluster.yml does not exist" in run.text or "has no topologies" in run.text
 
 
-def test_a_wrong_topology_could_not_be_told(ansible: Ansible, tmp_path: Path) -> None:
+def test_invalid_topology_exits_with_code_4(ansible: Ansible, tmp_path: Path) -> None:
     file = tmp_path / "app.cluster.yml"
     wrong = {"strategy": "static", "config": {"nodes": []}, "drivr": "x"}
     file.write_text(yaml.safe_dump({"plugin": "selfheal.cluster.nodes", "topologies": {"chat": wrong}}))
@@ -130,9 +132,7 @@ def test_a_wrong_topology_could_not_be_told(ansible: Ansible, tmp_path: Path) ->
     assert "did you mean driver?" in run.stdout
 
 
-def test_an_output_that_cannot_be_written_and_a_verdict_that_is_none_are_errors(
-    ansible: Ansible, inventory: str, tmp_path: Path
-) -> None:
+def test_unwritable_output_and_unknown_verdict_are_errors(ansible: Ansible, inventory: str, tmp_path: Path) -> None:
     for variables, expected in (
         (f"check_output={tmp_path}/no/such/place.json", "check_output: "),
         ("check_allow=spilt", "value of allow must be one or more of"),
@@ -143,7 +143,7 @@ def test_an_output_that_cannot_be_written_and_a_verdict_that_is_none_are_errors(
 
 
 @pytest.mark.parametrize(("limit", "code", "word"), [("chat", 0, "OK"), ("web", 2, "CRITICAL"), ("pay", 3, "UNKNOWN")])
-def test_the_plugin_for_nagios(ansible: Ansible, inventory: str, limit: str, code: int, word: str) -> None:
+def test_nagios_plugin_maps_the_exit_code(ansible: Ansible, inventory: str, limit: str, code: int, word: str) -> None:
     plugin = ROOT / "docs" / "examples" / "nagios" / "check_clusters.sh"
     run = ansible.run(str(plugin), inventory, "--limit", limit)
     assert (run.code, run.stdout.split(":")[0]) == (code, word), run.output

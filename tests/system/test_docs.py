@@ -40,25 +40,25 @@ from tests.soak.steps import parse_steps
 EXAMPLES = ROOT / "docs" / "examples"
 
 RUN_BY = {
-    "awx": "test_awx_jobs.py::test_from_an_empty_awx_to_healed_clusters",
+    "awx": "test_awx_jobs.py::test_example_schedule_heals_clusters_with_sliced_jobs",
     "consul": "test_recipes.py::test_consul_recipe_converges_and_fails_safely",
     "consul_dns": "test_recipes.py::test_consul_dns_recipe_converges",
     "ec2": "test_recipes_cloud.py::test_ec2_recipe_converges_and_fails_safely",
-    "eda": "test_execution_environment.py::test_systemd_takes_the_unit_for_events",
+    "eda": "test_execution_environment.py::test_systemd_accepts_the_example_eda_unit",
     "extending": "test_docs_changes.py::test_example_strategy_discovers_nodes",
     "group": "test_recipes.py::test_group_recipe_converges_and_fails_safely",
-    "nagios": "test_check.py::test_the_plugin_for_nagios",
+    "nagios": "test_check.py::test_nagios_plugin_maps_the_exit_code",
     "postgresql": "test_recipes_cloud.py::test_postgresql_recipe_converges_and_fails_safely",
-    "prometheus": "test_prometheus.py::test_the_example_alerts_are_valid_and_tell_what_they_are_said_to_tell",
+    "prometheus": "test_prometheus.py::test_example_alerts_are_valid_and_pass_their_unit_tests",
     "url": "test_recipes.py::test_url_recipe_converges_and_fails_safely",
-    "webhook": "test_role_events.py::test_the_webhook_of_the_guide_is_told_when_the_verdict_changes",
+    "webhook": "test_role_events.py::test_webhook_from_the_guide_receives_verdict_changes",
 }
 """The test that runs each directory of docs/examples."""
 RUN_BY_PAGE = {
     ("quickstart.rst", "shell"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "text"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "yaml"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
-    ("awx.rst", "yaml+jinja"): "test_awx_jobs.py::test_a_person_agrees_before_a_node_goes",
+    ("awx.rst", "yaml+jinja"): "test_awx_jobs.py::test_prune_workflow_waits_for_approval",
 }
 _TASKS = "test_role_tasks.py::test_the_documented_tasks_heal_and_then_change_nothing"
 _RELEASE = "test_docs_elixir.py::test_documented_release_forms_a_cluster"
@@ -75,7 +75,7 @@ RUN_BY_FILE = {
     (
         "role.rst",
         "serf/disconnect.yml",
-    ): "test_role_tasks.py::test_a_failed_agent_goes_when_discovery_misses_it_and_not_before",
+    ): "test_role_tasks.py::test_failed_agent_is_pruned_only_after_the_source_drops_it",
 }
 
 LOOP_EVENTS = {*HOW_IT_IS, "joined", "lost", "back", "round_failed", "recovered"}

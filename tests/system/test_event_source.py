@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The event source alone, with real sources and a queue that holds one event, as that of ansible-rulebook."""
+"""Tests for the event source with real sources, and with a queue of size one as in ansible-rulebook."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.membership_changes import LISTS_NOBODY
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.membership_changes import EMPTY_SOURCE_MESSAGE
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source import SPEC, emit_events
 
 from tests.harness.dns.nameserver import nameserver
@@ -32,10 +32,10 @@ from tests.harness.paths import ROOT
 
 SOURCE = ".build/collections/ansible_collections/selfheal/cluster/extensions/eda/plugins/event_source/membership.py"
 STATIC = {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}
-RARELY = 3600
+LONG_INTERVAL = 3600
 
 
-def test_its_documentation_tells_of_its_options() -> None:
+def test_documented_options_match_the_spec() -> None:
     options = yaml.safe_load(runpy.run_path(str(ROOT / SOURCE))["DOCUMENTATION"])["options"]
     documented = {
         name: {key: value for key, value in option.items() if key != "description"} for name, option in options.items()
@@ -51,11 +51,11 @@ def test_watch_of_a_source_that_cannot_be_watched_polls_with_one_warning(caplog:
     assert ["cannot be watched" in warning for warning in warnings_of(caplog)] == [True]
 
 
-def test_joined_and_left_by_polling() -> None:
+def test_polling_reports_joined_and_left_nodes() -> None:
     async def test(events: Events) -> None:
         started = await events.next()
         assert (started["event"], started["desired"]) == ("started", ["web@127.0.8.1", "web@127.0.8.2"])
-        await events.are_over()
+        await events.assert_quiet()
         server.set_addresses(QUERY, ["127.0.8.2", "127.0.8.3"])
         changed = await events.next()
         assert (changed["event"], changed["topology"]) == ("changed", "web")
@@ -66,7 +66,7 @@ def test_joined_and_left_by_polling() -> None:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1)
 
 
-def test_a_source_that_is_down_takes_nobody_away(caplog: pytest.LogCaptureFixture) -> None:
+def test_source_outage_reports_no_leaves(caplog: pytest.LogCaptureFixture) -> None:
     async def test(events: Events) -> None:
         await events.next()
         server.stop()
@@ -74,7 +74,7 @@ def test_a_source_that_is_down_takes_nobody_away(caplog: pytest.LogCaptureFixtur
         assert (failed["event"], failed["status"]) == ("discovery_failed", "failed")
         assert "Connection refused" in failed["reasons"][0]
         assert not {"left", "desired"} & set(failed)
-        await events.are_over()
+        await events.assert_quiet()
         server.start()
         recovered = await events.next()
         assert (recovered["event"], recovered["desired"]) == ("discovery_recovered", ["web@127.0.8.1"])
@@ -82,13 +82,13 @@ def test_a_source_that_is_down_takes_nobody_away(caplog: pytest.LogCaptureFixtur
 
     with nameserver({QUERY: ["127.0.8.1"]}) as server:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1)
-    said = warnings_of(caplog)
-    assert len(said) == 2, said
-    assert said[0].startswith("topology 'web': the discovery failed: ")
-    assert said[1] == "topology 'web': the discovery is complete again"
+    warnings = warnings_of(caplog)
+    assert len(warnings) == 2, warnings
+    assert warnings[0].startswith("topology 'web': the discovery failed: ")
+    assert warnings[1] == "topology 'web': the discovery is complete again"
 
 
-def test_what_happened_during_an_outage_is_told_at_its_end() -> None:
+def test_changes_during_an_outage_are_reported_on_recovery() -> None:
     async def test(events: Events) -> None:
         await events.next()
         server.remove(QUERY)
@@ -102,9 +102,7 @@ def test_what_happened_during_an_outage_is_told_at_its_end() -> None:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1)
 
 
-def test_a_discovery_that_fails_at_the_start_is_made_again_long_before_the_interval_is_over() -> None:
-    """K17"""
-
+def test_failed_first_discovery_is_retried_long_before_the_interval_ends() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["event"] == "discovery_failed"
         server.start()
@@ -113,11 +111,10 @@ def test_a_discovery_that_fails_at_the_start_is_made_again_long_before_the_inter
 
     with nameserver({QUERY: ["127.0.8.1"]}) as server:
         server.stop()
-        run_source(test, topologies={"web": web_topology(server)}, interval=RARELY)
+        run_source(test, topologies={"web": web_topology(server)}, interval=LONG_INTERVAL)
 
 
-def test_an_outage_within_a_pause_is_told_after_it_and_so_is_its_end() -> None:
-    """K17"""
+def test_outage_and_recovery_are_reported_after_the_pause() -> None:
     pause = 1.5
 
     async def test(events: Events) -> None:
@@ -133,7 +130,7 @@ def test_an_outage_within_a_pause_is_told_after_it_and_so_is_its_end() -> None:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1, pause=pause)
 
 
-def test_a_source_that_suddenly_lists_nobody_is_told_and_takes_nobody_away(caplog: pytest.LogCaptureFixture) -> None:
+def test_suddenly_empty_source_is_reported_without_leaves(caplog: pytest.LogCaptureFixture) -> None:
     async def test(events: Events) -> None:
         await events.next()
         api.remove_pod("chat-1")
@@ -146,12 +143,12 @@ def test_a_source_that_suddenly_lists_nobody_is_told_and_takes_nobody_away(caplo
 
     with kube_api() as api:
         api.add_pod("chat-1", "10.1.0.1")
-        run_source(test, topologies={"chat": chat_topology(api)}, interval=RARELY)
-    said = warnings_of(caplog)
-    assert said == [f"topology 'chat': {LISTS_NOBODY}", "topology 'chat': the source lists nodes again"]
+        run_source(test, topologies={"chat": chat_topology(api)}, interval=LONG_INTERVAL)
+    warnings = warnings_of(caplog)
+    assert warnings == [f"topology 'chat': {EMPTY_SOURCE_MESSAGE}", "topology 'chat': the source lists nodes again"]
 
 
-def test_what_changes_while_nobody_takes_events_is_put_together_and_not_lost() -> None:
+def test_changes_are_merged_and_not_lost_while_the_queue_is_full() -> None:
     last = {f"web@127.0.8.{number}" for number in (3, 9)}
 
     async def test(events: Events) -> None:
@@ -166,15 +163,15 @@ def test_what_changes_while_nobody_takes_events_is_put_together_and_not_lost() -
             taken.append(event)
             desired = desired - set(names_of(event.get("left", []))) | set(names_of(event.get("joined", [])))
             assert desired == set(event["desired"]), json.dumps(event)
-        assert len(taken) <= 3, json.dumps(taken)  # one in the queue, one that waited for it, and the rest
-        await events.are_over()
+        assert len(taken) <= 3, json.dumps(taken)  # one queued, one blocked, and one with all later changes
+        await events.assert_quiet()
 
     with nameserver({QUERY: ["127.0.8.1"]}) as server:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1)
 
 
-def test_an_error_of_an_event_filter_comes_out_as_it_is() -> None:
-    """E9: ansible-rulebook shows the text of what a source raises, and that of a group of errors says nothing."""
+def test_error_from_an_event_filter_is_raised_unwrapped() -> None:
+    """ansible-rulebook prints the text of a source's exception, and an exception group has no useful text."""
 
     class Filtered:
         async def put(self, _event: dict[str, Any]) -> None:
@@ -184,7 +181,7 @@ def test_an_error_of_an_event_filter_comes_out_as_it_is() -> None:
         asyncio.run(asyncio.wait_for(emit_events(Filtered(), {"topologies": {"chat": STATIC, "web": STATIC}}), SOON))
 
 
-def test_a_topology_that_fails_takes_no_other_one_with_it() -> None:
+def test_failing_topology_does_not_affect_the_others() -> None:
     async def test(events: Events) -> None:
         both = {event["topology"]: event["event"] for event in (await events.next(), await events.next())}
         assert both == {"chat": "discovery_failed", "web": "started"}
@@ -196,11 +193,11 @@ def test_a_topology_that_fails_takes_no_other_one_with_it() -> None:
         run_source(test, topologies={"chat": chat, "web": web_topology(server)}, interval=0.1)
 
 
-def test_what_is_still_so_is_told_again() -> None:
+def test_unchanged_event_is_repeated() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["event"] == "started"
         for _time in range(2):
             event = await events.next()
             assert (event["event"], event["desired"]) == ("unchanged", ["a@127.0.0.1"])
 
-    run_source(test, topologies={"chat": STATIC}, interval=RARELY, repeat=0.5)
+    run_source(test, topologies={"chat": STATIC}, interval=LONG_INTERVAL, repeat=0.5)

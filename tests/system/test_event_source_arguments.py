@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the event source is given: files and arguments."""
+"""Tests for the arguments of the event source and the inventory files that it reads."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ SOURCE = ".build/collections/ansible_collections/selfheal/cluster/extensions/eda
 STATIC = {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}
 
 
-def test_it_reads_the_files_that_are_converged(tmp_path: Path) -> None:
+def test_source_reads_inventory_files_and_resolves_lookups(tmp_path: Path) -> None:
     with kube_api() as api:
         api.add_pod("chat-1", "10.1.0.1")
         config = {**chat_topology(api)["config"], "api_key": "{{ lookup('ansible.builtin.env', 'CHAT_API_KEY') }}"}
@@ -34,7 +34,7 @@ def test_it_reads_the_files_that_are_converged(tmp_path: Path) -> None:
     assert TOKEN not in result.stdout + result.stderr
 
 
-def test_it_reads_what_is_encrypted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_source_reads_a_vault_encrypted_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     password = tmp_path / "password"
     password.write_text("a password of the tests")
     file = tmp_path / "app.cluster.yml"
@@ -56,14 +56,14 @@ def test_it_reads_what_is_encrypted(tmp_path: Path, monkeypatch: pytest.MonkeyPa
         ({"topologies": {"a": STATIC}, "interval": "often"}, "topology 'a': interval: 'often'"),
         ({"topologies": {"a": STATIC}, "interval": "ttl"}, "topology 'a': interval: 'ttl' needs DNS records"),
         ({"topologies": {"a": STATIC}, "pause": -1}, "pause: '-1' is not between 0 and"),
-        ({"topologies": {"a b": STATIC}}, "topology 'a b': a topology's name is"),
+        ({"topologies": {"a b": STATIC}}, "topology 'a b': the name must be"),
         ({"topologies": {"a": {"strategy": "dns", "confg": {}}}}, "topology 'a': confg: is not an option"),
         ({"topologies": {"a": {"strategy": "dns"}}}, "topology 'a': config.query: is required by 'dns'"),
         ({"topologies": {"a": {"strategy": "dsn"}}}, "topology 'a': strategy: 'dsn' is unknown"),
-        ({"inventory": "/nonexistent/app.cluster.yml"}, "inventory: /nonexistent/app.cluster.yml is not there"),
+        ({"inventory": "/nonexistent/app.cluster.yml"}, "inventory: /nonexistent/app.cluster.yml does not exist"),
     ],
 )
-def test_wrong_arguments_are_refused_at_once(args: dict[str, Any], message: str) -> None:
+def test_invalid_arguments_are_rejected_at_startup(args: dict[str, Any], message: str) -> None:
     assert message in refusal(**args)
 
 
@@ -76,7 +76,7 @@ def test_wrong_arguments_are_refused_at_once(args: dict[str, Any], message: str)
         ("plugin: selfheal.cluster.nodes\ntopologies: {chat: {strategy: dns}}", "chat': config.query: is required"),
     ],
 )
-def test_a_wrong_file_is_named(tmp_path: Path, content: str, message: str) -> None:
+def test_error_names_the_invalid_file(tmp_path: Path, content: str, message: str) -> None:
     file = tmp_path / "app.cluster.yml"
     file.write_text(content)
     problem = refusal(inventory=str(file))
@@ -89,7 +89,7 @@ def test_a_topology_in_two_files_is_refused(tmp_path: Path) -> None:
         content = {"plugin": "selfheal.cluster.nodes", "topologies": {"chat": STATIC}}
         (tmp_path / f"{name}.cluster.yml").write_text(json.dumps(content))
     refused = refusal(inventory=str(tmp_path))
-    assert re.search(r"topology 'chat': is in two files, \S+\.cluster\.yml and \S+\.cluster\.yml: rename one", refused)
+    assert re.search(r"topology 'chat': .*two files, \S+\.cluster\.yml and \S+\.cluster\.yml", refused)
 
 
 def test_a_secret_does_not_show_in_an_error() -> None:
@@ -100,7 +100,7 @@ def test_a_secret_does_not_show_in_an_error() -> None:
 
 
 def _in_a_process(home: Path, args: dict[str, Any], **environment: str) -> subprocess.CompletedProcess[str]:
-    """Its first event, the file run by its path in a process that knows nothing of collections, as EDA does it."""
+    """Return the source's first event, from a fresh process that runs the file by its path as EDA does."""
     program = (
         "import asyncio, json, runpy, sys\n"
         "main = runpy.run_path(sys.argv[1])['main']\n"
@@ -126,9 +126,9 @@ def _in_a_process(home: Path, args: dict[str, Any], **environment: str) -> subpr
 
 
 @pytest.mark.parametrize("is_hidden", [False, True])
-def test_it_runs_by_its_path_alone(tmp_path: Path, is_hidden: bool) -> None:
+def test_source_runs_by_its_path_without_a_collection_loader(tmp_path: Path, is_hidden: bool) -> None:
     environment = {}
-    if is_hidden:  # as by the bundle of collections that pip installs
+    if is_hidden:  # as the collections bundled with the pip package "ansible" do
         (tmp_path / "ansible_collections").mkdir()
         (tmp_path / "ansible_collections" / "__init__.py").touch()
         environment["PYTHONPATH"] = str(tmp_path)
@@ -137,7 +137,7 @@ def test_it_runs_by_its_path_alone(tmp_path: Path, is_hidden: bool) -> None:
     assert json.loads(result.stdout)["desired"] == ["a@127.0.0.1"]
 
 
-def test_a_missing_library_is_told_with_the_command_that_installs_it(tmp_path: Path) -> None:
+def test_missing_library_error_has_the_install_command(tmp_path: Path) -> None:
     dns = {"strategy": "dns", "config": {"query": "chat.example.test", "node_basename": "chat"}}
     result = _in_a_process(tmp_path, {"topologies": {"chat": dns}}, PYTHONPATH=without_library(tmp_path, "dns"))
     assert f"{BIN}/python -m pip install 'dnspython>=2.1'" in result.stderr

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The event source on a Kubernetes API that it watches."""
+"""Tests for the event source while it watches a Kubernetes API."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from typing import Any
 from tests.harness.eda.event_source import QUIET, Events, chat_topology, names_of, run_source
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 
-RARELY = 3600
+LONG_INTERVAL = 3600
 
 
-def test_kubernetes_is_watched_so_that_a_change_is_told_long_before_the_next_poll() -> None:
+def test_watch_reports_a_change_long_before_the_next_poll() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["desired"] == ["chat@10.1.0.1"]
         api.add_pod("chat-2", "10.1.0.2", ready=False)
@@ -32,10 +32,10 @@ def test_kubernetes_is_watched_so_that_a_change_is_told_long_before_the_next_pol
 
     with kube_api() as api:
         api.add_pod("chat-1", "10.1.0.1")
-        run_source(test, topologies={"chat": chat_topology(api)}, interval=RARELY)
+        run_source(test, topologies={"chat": chat_topology(api)}, interval=LONG_INTERVAL)
 
 
-def test_nothing_is_lost_when_the_connection_of_the_watch_is_renewed() -> None:
+def test_no_change_is_lost_when_the_watch_reconnects() -> None:
     async def test(events: Events) -> None:
         await events.next()
         api.fail(500)
@@ -51,10 +51,10 @@ def test_nothing_is_lost_when_the_connection_of_the_watch_is_renewed() -> None:
 
     with kube_api() as api:
         api.add_pod("chat-1", "10.1.0.1")
-        run_source(test, topologies={"chat": chat_topology(api)}, interval=RARELY)
+        run_source(test, topologies={"chat": chat_topology(api)}, interval=LONG_INTERVAL)
 
 
-def test_a_burst_is_an_event_a_pause() -> None:
+def test_burst_of_changes_gives_at_most_one_event_per_pause() -> None:
     pause = 2
     everyone = {f"chat@10.1.0.{number}" for number in range(1, 52)}
 
@@ -70,11 +70,11 @@ def test_a_burst_is_an_event_a_pause() -> None:
         assert len(taken) <= 1 + math.ceil((time.monotonic() - began) / pause), [
             len(event["desired"]) for event in taken
         ]
-        await events.are_over()
+        await events.assert_quiet()
 
     with kube_api() as api:
         api.add_pod("chat-1", "10.1.0.1")
-        run_source(test, topologies={"chat": chat_topology(api)}, interval=RARELY, pause=pause)
+        run_source(test, topologies={"chat": chat_topology(api)}, interval=LONG_INTERVAL, pause=pause)
 
 
 def _add_pods(api: KubeDouble, numbers: range) -> None:
@@ -82,7 +82,7 @@ def _add_pods(api: KubeDouble, numbers: range) -> None:
         api.add_pod(f"chat-{number}", f"10.1.0.{number}")
 
 
-def test_a_namespace_that_cannot_be_read_takes_nobody_away() -> None:
+def test_unreadable_namespace_causes_no_leaves() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["desired"] == ["chat@10.1.0.1", "chat@10.1.0.2"]
         api.fail(403, namespace="other")
@@ -101,9 +101,7 @@ def test_a_namespace_that_cannot_be_read_takes_nobody_away() -> None:
         run_source(test, topologies={"chat": chat}, interval=0.5, watch=False)
 
 
-def test_a_namespace_that_could_not_be_read_is_asked_again_long_before_the_interval_is_over() -> None:
-    """K17: a partial discovery is no other case."""
-
+def test_partial_discovery_is_retried_long_before_the_interval_ends() -> None:
     async def test(events: Events) -> None:
         started = await events.next()
         assert (started["status"], started["desired"]) == ("partial", ["chat@10.1.0.1"])
@@ -115,11 +113,11 @@ def test_a_namespace_that_could_not_be_read_is_asked_again_long_before_the_inter
         api.add_pod("chat-2", "10.1.0.2", namespace="other")
         api.fail(403, namespace="other")
         chat = chat_topology(api, namespace=None, namespaces=[api.namespace, "other"])
-        run_source(test, topologies={"chat": chat}, interval=RARELY, watch=False)
+        run_source(test, topologies={"chat": chat}, interval=LONG_INTERVAL, watch=False)
 
 
-def test_a_kubeconfig_that_comes_late_is_read_and_its_server_watched(tmp_path: Path) -> None:
-    """K17: neither the discovery nor the watch could begin."""
+def test_kubeconfig_that_appears_later_is_read_and_watched(tmp_path: Path) -> None:
+    """At first, neither the discovery nor the watch can start."""
 
     async def test(events: Events) -> None:
         assert (await events.next())["event"] == "discovery_failed"
@@ -133,4 +131,4 @@ def test_a_kubeconfig_that_comes_late_is_read_and_its_server_watched(tmp_path: P
         api.add_pod("chat-1", "10.1.0.1")
         kubeconfig = tmp_path / "kubeconfig"
         config = {"kubeconfig": str(kubeconfig), "node_basename": "chat", "lookup": "pods"}
-        run_source(test, topologies={"chat": {"strategy": "kubernetes", "config": config}}, interval=RARELY)
+        run_source(test, topologies={"chat": {"strategy": "kubernetes", "config": config}}, interval=LONG_INTERVAL)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""docs/examples/awx: what ansible-builder makes of its image and reads from the collection, and what readers see."""
+"""Tests for the example execution and decision environments, with ansible-builder."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def _build(directory: Path, *arguments: object) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_the_example_is_accepted_and_its_context_has_all_that_it_names(tmp_path: Path) -> None:
+def test_ansible_builder_accepts_the_example_execution_environment(tmp_path: Path) -> None:
     file = _EXAMPLE / "execution-environment.yml"
     _build(_EXAMPLE, "create", "--file", file, "--context", tmp_path, "--output-filename", "Containerfile")
     recipe = (tmp_path / "Containerfile").read_text()
@@ -41,13 +41,13 @@ def test_the_example_is_accepted_and_its_context_has_all_that_it_names(tmp_path:
     core = re.search(r'ANSIBLE_INSTALL_REFS="ansible-core ~= (\d+)\.(\d+)\.\d+ ansible-runner"', recipe)
     assert core, recipe
     assert (int(core[1]), int(core[2])) >= _oldest_core()
-    assert "introspect.py introspect" in recipe, "it asks the collections what they need"
+    assert "introspect.py introspect" in recipe, "the build must collect the collections' dependencies"
     assert "ansible-galaxy collection install" in recipe
     required = (_EXAMPLE / "collections" / "requirements.yml").read_text()
     assert (tmp_path / "_build" / "requirements.yml").read_text() == required
 
 
-def test_that_of_a_decision_environment_is_accepted(tmp_path: Path) -> None:
+def test_ansible_builder_accepts_the_example_decision_environment(tmp_path: Path) -> None:
     file = ROOT / "docs" / "examples" / "eda" / "decision-environment.yml"
     _build(tmp_path, "create", "--file", file, "--context", tmp_path / "context", "--output-filename", "Containerfile")
     recipe = (tmp_path / "context" / "Containerfile").read_text()
@@ -55,10 +55,10 @@ def test_that_of_a_decision_environment_is_accepted(tmp_path: Path) -> None:
     assert "\nENV EDA_MAX_BACK_PRESSURE_TIMEOUT=" in recipe
 
 
-def test_systemd_takes_the_unit_for_events(tmp_path: Path) -> None:
+def test_systemd_accepts_the_example_eda_unit(tmp_path: Path) -> None:
     unit = tmp_path / "selfheal-eda.service"
     shown = (ROOT / "docs" / "examples" / "eda" / unit.name).read_text()
-    # It insists on a program that is there
+    # systemd-analyze requires the program to exist
     unit.write_text(shown.replace("/opt/eda/bin/ansible-rulebook", sys.executable))
     done = subprocess.run(["systemd-analyze", "verify", unit], check=False, capture_output=True, text=True, timeout=60)
     assert (done.returncode, done.stderr) == (0, "")
@@ -71,7 +71,7 @@ def test_awx_guide_names_every_example_file() -> None:
     assert [name for name in names if f"``{name}``" not in page] == []
 
 
-def test_the_collection_says_which_libraries_it_needs(tmp_path: Path) -> None:
+def test_collection_declares_its_python_and_system_dependencies(tmp_path: Path) -> None:
     libraries, packages = tmp_path / "requirements.txt", tmp_path / "bindep.txt"
     collections = ROOT / ".build" / "collections"
     _build(tmp_path, "introspect", collections, "--write-pip", libraries, "--write-bindep", packages)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The planner as a filter, from a real nodes_info to a plan."""
+"""Tests for the filter ``membership_plan`` with a real result of ``nodes_info``."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def test_a_result_of_nodes_info_becomes_a_plan(ansible: Ansible) -> None:
     assert (plan["prune"], plan["refused"], plan["converged"]) == ([], [], False)
 
 
-def test_a_bare_list_is_no_discovery(ansible: Ansible) -> None:
+def test_bare_list_of_nodes_is_rejected(ansible: Ansible) -> None:
     run = _plan(ansible, "desired.nodes | selfheal.cluster.membership_plan({})", ["a@h"])
     assert run.code != 0
     assert "plain list of nodes is not accepted" in run.text

@@ -1,14 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The tests' own commands of Ansible: those that are forked are as those that are started."""
+"""Tests that the harness's forked Ansible commands behave like normally started ones."""
 
 from __future__ import annotations
 
 from tests.harness.ansible.command import Ansible
 
 
-def test_a_forked_command_finds_all_settings_that_a_started_one_finds(ansible: Ansible) -> None:
+def test_forked_command_has_the_same_settings_as_a_started_one(ansible: Ansible) -> None:
     (ansible.home / "ansible.cfg").write_text("[defaults]\nforks = 7\n")
     forked = _settings(ansible)
     ansible.forks = False
@@ -19,7 +19,7 @@ def test_a_forked_command_finds_all_settings_that_a_started_one_finds(ansible: A
     ]
 
 
-def test_a_forked_command_fails_as_a_started_one(ansible: Ansible) -> None:
+def test_forked_command_fails_like_a_started_one(ansible: Ansible) -> None:
     forked = ansible.run("ansible-playbook", "missing.yml")
     ansible.forks = False
     assert forked == ansible.run("ansible-playbook", "missing.yml")
@@ -27,8 +27,8 @@ def test_a_forked_command_fails_as_a_started_one(ansible: Ansible) -> None:
 
 
 def _settings(ansible: Ansible) -> list[str]:
-    """All but a directory that has another name each time."""
-    # It loads each of Ansible's own callbacks, of which some are deprecated.
+    """Return Ansible's settings, except for the temporary directory, whose name differs in each run."""
+    # ansible-config loads all of Ansible's callbacks, and some are deprecated.
     lines = (
         ansible.run("ansible-config", "dump", ANSIBLE_TIMEOUT="8", ANSIBLE_DEPRECATION_WARNINGS="false")
         .ok()

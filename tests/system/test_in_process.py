@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The two homes of the modules' work: it is the same in Ansible's own process and in one of its own."""
+"""Tests that a task behaves the same inside Ansible's process and as an ordinary module."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ from tests.harness.erlang.beam import COOKIE, Beam, beams, join
 INFO, MEMBERSHIP, NODES_INFO = (
     f"selfheal.cluster.{module}" for module in ("membership_info", "membership", "nodes_info")
 )
-OF_ITS_RUN = {"invocation", "memory", "time", "timings"}
-"""Keys of a result that differ from run to run, or with Ansible's version."""
+VOLATILE_KEYS = {"invocation", "memory", "time", "timings"}
+"""Result keys that differ between runs or between Ansible versions."""
 
 PRUNE_OFF = {"policy": {"prune": False, "scope": ["app@*"]}}
 CASES: dict[str, tuple[str, dict[str, Any]]] = {
@@ -35,7 +35,7 @@ CASES: dict[str, tuple[str, dict[str, Any]]] = {
     "wrong type": (MEMBERSHIP, {"max_rounds": "abc"}),
     "unknown option": (NODES_INFO, {"drivr": "erlang"}),
 }
-JUDGED_BY_THE_MODULE = ["wrong type", "unknown option"]
+REJECTED_BY_THE_MODULE = ["wrong type", "unknown option"]
 
 
 @pytest.fixture(scope="module")
@@ -66,35 +66,39 @@ def times_packed(run: Run) -> int:
 
 @pytest.fixture(scope="module")
 def both(nodes: list[Beam], tmp_path_factory: pytest.TempPathFactory) -> tuple[Run, Run]:
-    """All cases, in Ansible's own process and as modules."""
+    """Run all cases twice: inside Ansible's process, and as ordinary modules."""
     tasks = [
         {module: topology(nodes, module, **options), "name": name, "ignore_errors": True}
         for name, (module, options) in CASES.items()
     ]
-    here, packed = (play(Ansible(tmp_path_factory.mktemp("home")), *tasks, **keywords) for keywords in ({}, PACKED))
-    return here, packed
+    in_process, packed = (
+        play(Ansible(tmp_path_factory.mktemp("home")), *tasks, **keywords) for keywords in ({}, PACKED)
+    )
+    return in_process, packed
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
-def test_the_result_is_the_same(both: tuple[Run, Run], case: str) -> None:
-    here, packed = ([line["result"] for line in run.results if line["task"] == case and line["result"]] for run in both)
-    assert len(here) == 1
-    assert [_plain(result) for result in here] == [_plain(result) for result in packed]
+def test_result_is_the_same_in_process_and_as_a_module(both: tuple[Run, Run], case: str) -> None:
+    in_process, packed = (
+        [line["result"] for line in run.results if line["task"] == case and line["result"]] for run in both
+    )
+    assert len(in_process) == 1
+    assert [_plain(result) for result in in_process] == [_plain(result) for result in packed]
 
 
 @pytest.mark.long
-def test_the_messages_are_the_same(both: tuple[Run, Run]) -> None:
-    here, packed = (
+def test_warnings_and_errors_are_the_same_in_process_and_as_a_module(both: tuple[Run, Run]) -> None:
+    in_process, packed = (
         [line for line in run.output.splitlines() if line.startswith(("[WARNING]", "[ERROR]"))] for run in both
     )
-    assert len(here) >= 5
-    assert [line.replace("Action failed", "Module failed") for line in here] == packed
+    assert len(in_process) >= 5
+    assert [line.replace("Action failed", "Module failed") for line in in_process] == packed
 
 
 @pytest.mark.long
-def test_what_the_module_has_to_say_is_left_to_it(both: tuple[Run, Run]) -> None:
-    assert [times_packed(run) for run in both] == [len(JUDGED_BY_THE_MODULE), len(CASES)]
+def test_invalid_arguments_are_left_to_the_ordinary_module(both: tuple[Run, Run]) -> None:
+    assert [times_packed(run) for run in both] == [len(REJECTED_BY_THE_MODULE), len(CASES)]
 
 
 @pytest.mark.long
@@ -110,7 +114,7 @@ def test_what_the_module_has_to_say_is_left_to_it(both: tuple[Run, Run]) -> None
         pytest.param({"vars": {"ansible_python_interpreter": "{{ home }}/python"}}, id="another Python"),
     ],
 )
-def test_what_makes_a_difference_has_a_process_of_its_own(
+def test_keywords_that_affect_execution_use_the_ordinary_module(
     ansible: Ansible, nodes: list[Beam], keywords: dict[str, Any]
 ) -> None:
     (ansible.home / "python").symlink_to(Path(sys.executable).resolve())
@@ -121,7 +125,7 @@ def test_what_makes_a_difference_has_a_process_of_its_own(
     assert times_packed(play(ansible, task, vars={"home": str(ansible.home)})) > 0
 
 
-def test_what_makes_none_has_not(ansible: Ansible, nodes: list[Beam]) -> None:
+def test_other_keywords_keep_the_task_in_process(ansible: Ansible, nodes: list[Beam]) -> None:
     task: dict[str, Any] = {INFO: topology(nodes), "failed_when": "not result.converged", "register": "result"}
     defaults = {"module_defaults": {"group/selfheal.cluster.cluster": {"topology": "other"}}}
     given: list[dict[str, Any]] = [
@@ -134,7 +138,7 @@ def test_what_makes_none_has_not(ansible: Ansible, nodes: list[Beam]) -> None:
     assert times_packed(play(ansible, *({**task, **keywords} for keywords in given))) == 0
 
 
-def test_paths_begin_where_the_playbook_is_and_a_vault_is_opened(ansible: Ansible, nodes: list[Beam]) -> None:
+def test_relative_paths_and_vault_values_work_in_both_modes(ansible: Ansible, nodes: list[Beam]) -> None:
     place = ansible.home / "plays"
     place.mkdir()
     (place / "cookie").write_text(COOKIE)
@@ -164,4 +168,4 @@ def test_paths_begin_where_the_playbook_is_and_a_vault_is_opened(ansible: Ansibl
 
 
 def _plain(result: dict[str, Any]) -> dict[str, Any]:
-    return {key: value for key, value in result.items() if key not in OF_ITS_RUN}
+    return {key: value for key, value in result.items() if key not in VOLATILE_KEYS}

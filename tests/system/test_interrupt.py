@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run that somebody ends while it waits: it ends soon, changes nothing, says so, and leaves no process behind."""
+"""Tests that an interrupted run stops promptly, starts no new change, reports it, and leaves no process behind."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.harness.sources.gossip import LOOPBACK, flood, free_udp_port, is_open
 from tests.harness.waiting import wait_until
 
 LONG = 60
-"""Seconds that the run would take, or more."""
+"""Seconds that the run would take at least without an interruption."""
 
 both_ways = pytest.mark.parametrize(
     "packed",
@@ -52,18 +52,20 @@ def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
         pytest.param("playbook", signal.SIGINT, id="Ctrl-C"),
     ],
 )
-def test_a_run_that_waits_for_a_confirmation(ansible: Ansible, whom: str, number: signal.Signals, packed: bool) -> None:
+def test_interrupt_during_a_confirmation_prunes_nothing(
+    ansible: Ansible, target: str, number: signal.Signals, packed: bool
+) -> None:
     with beams(3) as nodes:
         join(nodes)
         *staying, stray = nodes
         with run(ansible, topology(staying), packed) as running:
-            # It asks the stray last, and after that it waits.
-            wait_until(lambda: stray.names("nodes(hidden)") != frozenset(), 60, "the run to ask the stray")
+            # The run queries the unlisted node last, and then waits for the confirmation.
+            wait_until(lambda: stray.names("nodes(hidden)") != frozenset(), 60, "the run to query the stray")
             worker = running.worker
-            os.kill(worker if whom == "worker" else running.process.pid, number)
+            os.kill(worker if target == "worker" else running.process.pid, number)
             output = running.ends()
             assert running.process.returncode != 0
-            if whom == "worker":
+            if target == "worker":
                 assert "topology 'chat': interrupted" in running.result["msg"]
                 assert (running.result["changed"], running.result["pruned"]) == (False, [])
         assert "Traceback" not in output
@@ -76,9 +78,7 @@ def test_a_run_that_waits_for_a_confirmation(ansible: Ansible, whom: str, number
 
 @both_ways
 @pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGKILL])
-def test_a_loop_does_not_outlive_the_terminal_that_it_was_started_in(
-    ansible: Ansible, number: signal.Signals, packed: bool
-) -> None:
+def test_loop_stops_when_its_playbook_is_killed(ansible: Ansible, number: signal.Signals, packed: bool) -> None:
     with beams(2) as nodes:
         with run(ansible, {**topology(nodes), "duration": LONG}, packed) as running:
             wait_until(lambda: is_whole(nodes), 60, "the loop to heal")
@@ -90,11 +90,11 @@ def test_a_loop_does_not_outlive_the_terminal_that_it_was_started_in(
 
 
 @both_ways
-def test_a_run_whose_source_does_not_answer_is_ended_without_waiting_for_it(ansible: Ansible, packed: bool) -> None:
+def test_interrupt_does_not_wait_for_an_unresponsive_source(ansible: Ansible, packed: bool) -> None:
     with beams(1) as nodes, faulty_nameserver(silence) as server:
         config = {**server.config, "query": "app.example.test", "node_basename": "app", "timeout": LONG}
         with run(ansible, {**topology(nodes), "strategy": "dns", "config": config}, packed) as running:
-            wait_until(lambda: bool(server.queries), 60, "the run to ask the nameserver")
+            wait_until(lambda: bool(server.queries), 60, "the run to query the nameserver")
             os.kill(running.worker, signal.SIGINT)
             running.ends()
             assert "topology 'chat': interrupted" in running.result["msg"]
@@ -103,7 +103,7 @@ def test_a_run_whose_source_does_not_answer_is_ended_without_waiting_for_it(ansi
 
 @both_ways
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["SIGINT", "SIGTERM"])
-def test_a_run_that_listens_under_a_flood_is_ended_without_waiting_for_it(
+def test_interrupt_stops_a_gossip_listener_under_a_packet_flood(
     ansible: Ansible, number: signal.Signals, packed: bool
 ) -> None:
     port = free_udp_port()
@@ -119,10 +119,10 @@ def test_a_run_that_listens_under_a_flood_is_ended_without_waiting_for_it(
 
 @both_ways
 @pytest.mark.parametrize("signals", [1, 2], ids=["once", "twice"])
-def test_a_prune_that_has_begun_is_finished_and_nobody_joins_after_it(
+def test_interrupt_finishes_the_current_prune_and_starts_no_connect(
     ansible: Ansible, signals: int, packed: bool
 ) -> None:
-    """A node that is kept out is watched for ten seconds, in which the run is interrupted."""
+    """The run watches a fenced node for ten seconds, and is interrupted during that time."""
     with beams(4) as nodes:
         *members, newcomer = nodes
         join(members)
@@ -138,17 +138,17 @@ def test_a_prune_that_has_begun_is_finished_and_nobody_joins_after_it(
             running.ends()
             assert "topology 'chat': interrupted" in running.result["msg"]
             done = [link["node"] for link in running.result["pruned"]]
-            assert done == ([stray.name] if signals == 1 else []), "what was seen to the end"
+            assert done == ([stray.name] if signals == 1 else []), "only a verified prune is reported"
             left = [(event["event"], event["node"]) for event in running.result["events"] if event["node"]]
             assert left == [("left", name) for name in done]
             assert running.result["connected"] == []
-        assert not newcomer.peers(), "a stage that had not begun"
+        assert not newcomer.peers(), "the connect stage must not start"
         assert lost(staying, but=[stray]) == {}
         assert heal([*staying, newcomer], policy={"fence": True})["converged"]
 
 
 @both_ways
-def test_the_command_that_runs_is_verified_and_no_other_one_starts(
+def test_interrupt_verifies_the_running_command_and_starts_no_other(
     ansible: Ansible, tmp_path: Path, packed: bool
 ) -> None:
     files = Files(tmp_path, 4)
@@ -159,7 +159,7 @@ def test_the_command_that_runs_is_verified_and_no_other_one_starts(
     with run(ansible, options, packed) as running:
         wait_until(started.exists, 60, "the first command to start")
         os.kill(running.worker, signal.SIGTERM)
-        time.sleep(1)  # for the run to take notice: it must not end by itself now
+        time.sleep(1)  # let the run handle the signal; it must still wait for the command
         assert running.process.poll() is None
         go.touch()
         running.ends()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inventory plugin through ansible-inventory and through plays."""
+"""Tests for the inventory plugin, through ansible-inventory and through plays."""
 
 from __future__ import annotations
 
@@ -42,9 +42,7 @@ def test_topologies_and_their_nodes_are_hosts(ansible: Ansible, tmp_path: Path) 
     }
 
 
-def test_a_run_on_a_topology_uses_the_interpreter_of_the_playbook_and_warns_of_nothing(
-    ansible: Ansible, tmp_path: Path
-) -> None:
+def test_topology_host_uses_the_playbook_interpreter_without_warnings(ansible: Ansible, tmp_path: Path) -> None:
     file = write(tmp_path, {"chat": static("a@127.0.0.1")})
     play = {"hosts": "topologies", "gather_facts": False, "tasks": [{"ansible.builtin.ping": {}}]}
     run = ansible.playbook([play], "-i", str(file)).ok()
@@ -52,13 +50,13 @@ def test_a_run_on_a_topology_uses_the_interpreter_of_the_playbook_and_warns_of_n
 
 
 @pytest.mark.parametrize("name", ["cluster.yml.bak", "app.cluster.json"])
-def test_other_files_are_not_ours(ansible: Ansible, tmp_path: Path, name: str) -> None:
+def test_file_without_a_yaml_suffix_is_ignored(ansible: Ansible, tmp_path: Path, name: str) -> None:
     run, data = listed(ansible, write(tmp_path, {"chat": static("a@h")}, name))
     assert "topologies" not in data
 
 
 @pytest.mark.parametrize("name", ["app.cluster.yaml", "cluster.yml", "App.Cluster.yml", "app.yml"])
-def test_yaml_that_names_the_plugin_is_ours(ansible: Ansible, tmp_path: Path, name: str) -> None:
+def test_yaml_file_that_names_the_plugin_is_read(ansible: Ansible, tmp_path: Path, name: str) -> None:
     assert "topologies" in ansible.inventory(write(tmp_path, {"chat": static("a@h")}, name))
 
 
@@ -72,7 +70,7 @@ chat:
         tmp_path, topologies, compose={"copied": "node_attributes.label", "joined": "'x' ~ node_attributes.label"}
     )
     hostvars = ansible.inventory(file)["_meta"]["hostvars"]["chat.a@h"]
-    # M4: a text that is trusted is also run where a condition is expected.
+    # A trusted string would also be evaluated wherever a condition is expected.
     discovered = ("node_name", "node_state", "copied", "joined")
     for value in (hostvars["node_attributes"]["label"], *(hostvars[name] for name in discovered)):
         assert is_untrusted(value), value
@@ -83,12 +81,12 @@ chat:
     ]
 
 
-def test_a_name_from_the_trusted_file_is_data_once_it_was_discovered(ansible: Ansible, tmp_path: Path) -> None:
+def test_discovered_name_is_untrusted_even_if_it_came_from_the_file(ansible: Ansible, tmp_path: Path) -> None:
     hostvars = ansible.inventory(write(tmp_path, {"chat": static("a@h")}))["_meta"]["hostvars"]["chat.a@h"]
     assert is_untrusted(hostvars["node_name"])
 
 
-def test_constructed_features(ansible: Ansible, tmp_path: Path) -> None:
+def test_compose_groups_and_keyed_groups_work(ansible: Ansible, tmp_path: Path) -> None:
     nodes = ({"name": "a@h", "state": "ready"}, {"name": "b@h", "state": "terminating"})
     data = ansible.inventory(
         write(
@@ -104,7 +102,7 @@ def test_constructed_features(ansible: Ansible, tmp_path: Path) -> None:
     assert bare(data["_meta"]["hostvars"]["chat.a@h"]["ansible_user"]) == "deploy"
 
 
-def test_strict_errors_are_those_of_their_topology(ansible: Ansible, tmp_path: Path) -> None:
+def test_strict_error_affects_only_its_topology(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"one": static("a@h"), "two": static({"name": "b@h", "attributes": {"zone": "x"}})}
     compose = {"zone": "node_attributes.zone"}
     assert ansible.inventory(write(tmp_path, topologies, compose=compose))["cluster_two"]["hosts"] == ["two.b@h"]
@@ -118,31 +116,29 @@ FILTERED = {"filters": [{"include": "node_attributes.zone == 'x'"}]}
 
 
 @pytest.mark.parametrize("options", [STRICT, FILTERED], ids=["strict", "filter"])
-def test_where_one_node_is_an_error_no_node_of_its_topology_is_a_host(
+def test_error_in_one_node_skips_all_nodes_of_its_topology(
     ansible: Ansible, tmp_path: Path, options: dict[str, Any]
 ) -> None:
-    """H5: a play that runs on a third of a cluster looks like one that ran on all of it."""
+    """A play on a third of a cluster would look like a play on the whole cluster."""
     in_a_zone = [{"name": f"{name}@h", "attributes": {"zone": "x"}} for name in "abc"]
     topologies = {"one": static(in_a_zone[0], "lost@h", in_a_zone[2]), "two": static(in_a_zone[1])}
     run, data = listed(ansible, write(tmp_path, topologies, **options))
-    assert "so none of its nodes is a host" in run.text
+    assert "none of its nodes was added" in run.text
     assert data["cluster_two"]["hosts"] == ["two.b@h"]
     assert "cluster_one" not in data
     assert set(data["_meta"]["hostvars"]) == {"one", "two", "two.b@h"}
 
 
-def test_a_group_that_another_inventory_has_made_stays_with_its_hosts(ansible: Ansible, tmp_path: Path) -> None:
-    """H5"""
+def test_failed_topology_keeps_a_group_from_another_inventory(ansible: Ansible, tmp_path: Path) -> None:
     (tmp_path / "a.ini").write_text("[cluster_one]\ndb ansible_host=127.0.0.9\n[cluster_one:vars]\nzone=eu\n")
     write(tmp_path, {"one": static("lost@h")}, "b.cluster.yml", **STRICT)
     run, data = listed(ansible, tmp_path)
-    assert "so none of its nodes is a host" in run.text
+    assert "none of its nodes was added" in run.text
     assert data["cluster_one"]["hosts"] == ["db"]
     assert data["_meta"]["hostvars"]["db"] == {"ansible_host": "127.0.0.9", "zone": "eu"}
 
 
-def test_keyed_groups_of_what_is_no_text(ansible: Ansible, tmp_path: Path) -> None:
-    """M2"""
+def test_keyed_groups_accept_numbers_booleans_and_lists(ansible: Ansible, tmp_path: Path) -> None:
     values = [True, False, 0, 4369, 1.5, [1, 2], "x"]
     nodes = [{"name": f"n{number}@h", "attributes": {"key": value}} for number, value in enumerate(values)]
     keyed_groups = [{"key": "node_attributes.key", "prefix": "key"}]
@@ -161,21 +157,21 @@ def test_keyed_groups_of_what_is_no_text(ansible: Ansible, tmp_path: Path) -> No
     assert len(data["cluster_chat"]["hosts"]) == len(values)
 
 
-def test_a_key_that_gives_no_group_costs_no_node(ansible: Ansible, tmp_path: Path) -> None:
-    """M2: of any error that Ansible raises whatever strict says."""
+def test_invalid_keyed_group_skips_no_node(ansible: Ansible, tmp_path: Path) -> None:
+    """Ansible raises this error even without ``strict``."""
     keyed_groups = [{"key": "node_name", "default_value": "x", "trailing_separator": False}, {"key": "node_state"}]
     run, data = listed(ansible, write(tmp_path, {"chat": static("a@h", "b@h")}, keyed_groups=keyed_groups))
     assert "topology 'chat': keyed_groups: key 'node_name': parameters are mutually exclusive" in run.text
-    assert "; topology 'chat'" not in run.text  # of two nodes it is the same
+    assert "; topology 'chat'" not in run.text  # the error is the same for both nodes, and is reported once
     assert data["cluster_chat"]["hosts"] == data["_ready"]["hosts"] == ["chat.a@h", "chat.b@h"]
 
 
 def test_nodes_with_ipv6_can_be_named_in_patterns(ansible: Ansible, tmp_path: Path) -> None:
-    """M3: a colon separates patterns."""
+    """A colon separates host patterns, so it must not occur in a host name."""
     names = ["app@fd00::1", "app@fd00::2", "app@fe80::1%eth0", "db.example.test:7001"]
     file = write(tmp_path, {"chat": static(*names, "app@fd00--2")})
     run, data = listed(ansible, file)
-    assert "node 'app@fd00--2': becomes no host, since 'chat.app@fd00--2' is already the name of the host" in run.text
+    assert "node 'app@fd00--2' is skipped, because its host name 'chat.app@fd00--2'" in run.text
     hosts = ["chat.app@fd00--1", "chat.app@fd00--2", "chat.app@fe80--1%eth0", "chat.db.example.test-7001"]
     assert data["cluster_chat"]["hosts"] == hosts
     task = {"ansible.builtin.debug": {"msg": "{{ node_name }}"}}
@@ -186,21 +182,21 @@ def test_nodes_with_ipv6_can_be_named_in_patterns(ansible: Ansible, tmp_path: Pa
 
 
 def test_a_topology_in_two_files_is_an_error_that_names_both(ansible: Ansible, tmp_path: Path) -> None:
-    """M7: of several files and of a directory; Ansible would merge them key by key."""
+    """Ansible would otherwise merge the two definitions key by key."""
     one = write(tmp_path, {"chat": static("a@h", policy={"prune": False}), "one": static("b@h")}, "one.cluster.yml")
     two = write(tmp_path, {"chat": static("c@h"), "two": static("d@h")}, "two.cluster.yml")
-    problem = f"is in two files, {one} and {two}: rename one of them or take it out"
+    problem = f"is defined in two files, {one} and {two}. Rename or remove one definition."
     for sources in (("-i", str(one), "-i", str(two)), ("-i", str(tmp_path), "-i", str(one))):
         run = ansible.playbook("selfheal.cluster.status", *sources)
         assert run.code != 0
         assert f" chat: {problem}" in run.text
-        told = run.of("chat", RUNNER)
-        assert (told["msg"], "views" in told) == (f"topology 'chat': {problem}", False), "nobody was asked"
+        result = run.of("chat", RUNNER)
+        assert (result["msg"], "views" in result) == (f"topology 'chat': {problem}", False), "no node was queried"
         for other in ("one", "two"):
             assert problem not in run.of(other, RUNNER)["msg"]
 
 
-def test_filters_decide_in_their_order(ansible: Ansible, tmp_path: Path) -> None:
+def test_first_matching_filter_decides(ansible: Ansible, tmp_path: Path) -> None:
     nodes = [
         {"name": f"n{number}@h", "state": state} for number, state in enumerate(("ready", "terminating", "not_ready"))
     ]
@@ -217,15 +213,13 @@ def test_filters_decide_in_their_order(ansible: Ansible, tmp_path: Path) -> None
         ([{"include": "node_attributes.zone == 'x'"}], "topology 'chat': "),
     ],
 )
-def test_a_filter_that_decides_nothing_is_an_error(
-    ansible: Ansible, tmp_path: Path, filters: list[Any], expected: str
-) -> None:
+def test_invalid_filter_is_an_error(ansible: Ansible, tmp_path: Path, filters: list[Any], expected: str) -> None:
     run, data = listed(ansible, write(tmp_path, {"chat": static("a@h")}, filters=filters))
     assert expected in run.text
     assert "cluster_chat" not in data
 
 
-def test_discover_false_names_the_topologies_only(ansible: Ansible, tmp_path: Path) -> None:
+def test_discover_false_lists_only_the_topologies(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"chat": static("a@h"), "gone": {"strategy": "dns", "config": {"query": "{{ undefined_here }}"}}}
     for data in (
         ansible.inventory(write(tmp_path, topologies, discover=False)),

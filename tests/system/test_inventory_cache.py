@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inventory plugin with a cache, and what is not to be in it."""
+"""Tests for the inventory plugin's cache, including what must never be cached."""
 
 from __future__ import annotations
 
@@ -66,14 +66,14 @@ def test_a_warm_cache_makes_no_request(ansible: Ansible, tmp_path: Path) -> None
     assert is_untrusted(warm["_meta"]["hostvars"]["web.app@127.0.8.1"]["copied"])
 
 
-def test_the_cache_is_asked_for_what_is_in_the_file_now(ansible: Ansible, tmp_path: Path) -> None:
+def test_changed_config_bypasses_the_cache(ansible: Ansible, tmp_path: Path) -> None:
     _with_cache(ansible, tmp_path)
     assert ansible.inventory(write(tmp_path, {"chat": static("a@h")}))["cluster_chat"]["hosts"] == ["chat.a@h"]
     assert ansible.inventory(write(tmp_path, {"chat": static("b@h")}))["cluster_chat"]["hosts"] == ["chat.b@h"]
 
 
-def test_the_cache_is_of_the_cluster_that_the_kubeconfig_means_now(ansible: Ansible, tmp_path: Path) -> None:
-    """As after ``kubectl config use-context``."""
+def test_changed_kubeconfig_bypasses_the_cache(ansible: Ansible, tmp_path: Path) -> None:
+    """This happens after ``kubectl config use-context``, for example."""
     cache, kubeconfig = _with_cache(ansible, tmp_path), tmp_path / "kubeconfig"
     ansible.environment["KUBECONFIG"] = str(kubeconfig)
     config = {"lookup": "pods", "node_basename": "chat", "namespace": "prod"}
@@ -88,7 +88,7 @@ def test_the_cache_is_of_the_cluster_that_the_kubeconfig_means_now(ansible: Ansi
             assert not any(api.token in entry.read_text() for entry in cache.iterdir())
 
 
-def test_flush_cache_asks_again(ansible: Ansible, tmp_path: Path) -> None:
+def test_flush_cache_queries_the_source_again(ansible: Ansible, tmp_path: Path) -> None:
     _with_cache(ansible, tmp_path)
     with nameserver({"app.example.test": ["127.0.8.1"]}) as server:
         file = write(tmp_path, {"web": dns(server)})

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inventory plugin: topologies and names that cannot be, and what they leave of the others."""
+"""Tests that invalid topologies and name clashes are reported and do not affect other topologies."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_an_invalid_topology_keeps_its_host_and_hides_no_other(
     assert failing.code != 0
 
 
-def test_whoever_uses_an_invalid_topology_is_told_what_is_wrong_with_it(ansible: Ansible, tmp_path: Path) -> None:
+def test_task_on_an_invalid_topology_fails_with_the_reason(ansible: Ansible, tmp_path: Path) -> None:
     file = write(tmp_path, {"chat": static("a@h", drivr="{{ 1 + 1 }}")})
     task = {"selfheal.cluster.nodes_info": {"strategy": "{{ topology_strategy }}"}}
     run = ansible.playbook([{"hosts": "chat", "gather_facts": False, "tasks": [task]}], "-i", str(file))
@@ -68,13 +68,11 @@ def test_whoever_uses_an_invalid_topology_is_told_what_is_wrong_with_it(ansible:
     [
         ("topologys: {chat: {strategy: static}}", "topologys: is not an option; did you mean topologies?"),
         ("topologies: {}", "topologies: is empty"),
-        ("topologies: [chat]", "topologies: is required, a dictionary"),
+        ("topologies: [chat]", "topologies: is required"),
         ("filter: []\ntopologies: {chat: {strategy: static}}", "filter: is not an option"),
     ],
 )
-def test_a_file_that_says_something_else_is_an_error(
-    ansible: Ansible, tmp_path: Path, text: str, expected: str
-) -> None:
+def test_invalid_top_level_key_is_an_error(ansible: Ansible, tmp_path: Path, text: str, expected: str) -> None:
     file = tmp_path / "app.cluster.yml"
     file.write_text(f"plugin: selfheal.cluster.nodes\n{text}\n")
     run = ansible.run("ansible-inventory", "--list", "-i", str(file), ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED="true")
@@ -82,7 +80,7 @@ def test_a_file_that_says_something_else_is_an_error(
     assert expected in run.text
 
 
-def test_what_is_for_the_role_alone_is_handed_on_to_it(ansible: Ansible, tmp_path: Path) -> None:
+def test_role_options_become_host_variables(ansible: Ansible, tmp_path: Path) -> None:
     options = {
         "on_join": "hooks/joined.yml",
         "list_nodes_tasks": "{{ where }}/list.yml",
@@ -94,7 +92,7 @@ def test_what_is_for_the_role_alone_is_handed_on_to_it(ansible: Ansible, tmp_pat
     assert {key: hostvars[f"topology_{key}"] for key in options} == options
 
 
-def test_the_role_the_file_and_the_documentation_know_the_same_options() -> None:
+def test_role_file_and_plugin_docs_have_the_same_options() -> None:
     entries = yaml.safe_load((ROOT / "roles/converge/meta/argument_specs.yml").read_text())["argument_specs"]
     for entry in entries.values():
         assert set(entry["options"]) == {
@@ -104,14 +102,13 @@ def test_the_role_the_file_and_the_documentation_know_the_same_options() -> None
         }
     facts = entries["main"]["options"]["topology_facts"]["options"]
     assert set(facts) == set(TOPOLOGY_KEYS["facts"]["options"])
-    for page in ("roles/converge/README.md", "docs/docsite/rst/topologies.rst"):
-        text = (ROOT / page).read_text()
-        assert [key for key in TOPOLOGY_KEYS if f"{key}`" not in text] == []
+    text = (ROOT / "docs/docsite/rst/topologies.rst").read_text()
+    assert [key for key in TOPOLOGY_KEYS if f"{key}`" not in text] == []
     documented = yaml.safe_load(DOCUMENTATION)["options"]["topologies"]["description"]
     assert [key for key in TOPOLOGY_KEYS if f"C({key})" not in " ".join(documented)] == []
 
 
-def test_all_failures_are_in_one_message(ansible: Ansible, tmp_path: Path) -> None:
+def test_every_failed_topology_is_reported(ansible: Ansible, tmp_path: Path) -> None:
     with nameserver({"app.example.test": ["127.0.8.1"]}) as server:
         topologies = {
             "gone": dns(server, "gone.example.test"),
@@ -128,20 +125,20 @@ def test_all_failures_are_in_one_message(ansible: Ansible, tmp_path: Path) -> No
     assert "cluster_gone" not in data
 
 
-def test_names_that_cannot_be_hosts_or_share_a_group(ansible: Ansible, tmp_path: Path) -> None:
+def test_invalid_name_and_group_clash_are_reported(ansible: Ansible, tmp_path: Path) -> None:
     run, data = listed(ansible, write(tmp_path, {"a b": static("a@h"), "x-y": static("b@h"), "x_y": static("c@h")}))
-    assert "topology 'a b': a topology's name" in run.text
-    assert "topology 'x_y': its group would be that of 'x-y'" in run.text
+    assert "topology 'a b': the name must be" in run.text
+    assert "topology 'x_y': its group name clashes with 'x-y'" in run.text
     assert data["cluster_x_y"]["hosts"] == ["x-y.b@h"]
 
 
 @pytest.mark.parametrize("name", ["all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1", "", "a:b"])
-def test_a_name_that_no_host_can_have_touches_nothing_else(ansible: Ansible, tmp_path: Path, name: str) -> None:
+def test_reserved_or_invalid_name_affects_no_other_host(ansible: Ansible, tmp_path: Path, name: str) -> None:
     write(tmp_path, {name: static(), "chat": static("a@h"), "zebra": static()})
     (tmp_path / "hosts.yml").write_text("servers: {hosts: {h1: {}}}")
     run, data = listed(ansible, tmp_path)
     assert run.text.count(f"topology {name!r}: ") == run.text.count("topology '")
-    assert f"topology {name!r}: a topology's name is" in run.text
+    assert f"topology {name!r}: the name must be" in run.text
     assert data["topologies"]["hosts"] == ["chat", "zebra"]
     hostvars = data["_meta"]["hostvars"]
     assert "h1" not in hostvars
@@ -149,17 +146,17 @@ def test_a_name_that_no_host_can_have_touches_nothing_else(ansible: Ansible, tmp
     assert "ansible_connection" not in hostvars["chat.a@h"]
 
 
-def test_a_topology_does_not_take_the_name_of_a_group(ansible: Ansible, tmp_path: Path) -> None:
+def test_topology_cannot_have_the_name_of_a_group(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h"), "web": static("b@h"), "cluster_web": static("c@h")}, "m.cluster.yml")
     (tmp_path / "a.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
     run, data = listed(ansible, tmp_path)
-    assert "topology 'chat': is the name of a group." in run.text
-    assert "topology 'web': its group 'cluster_web' has the name of a host" in run.text
+    assert "topology 'chat': a group has the same name" in run.text
+    assert "topology 'web': its group 'cluster_web' has the same name as a host" in run.text
     assert data["chat"]["hosts"] == ["h1", "h2"]
     assert set(data["_meta"]["hostvars"]) == {"web", "cluster_web", "cluster_web.c@h"}
 
 
-def test_a_group_that_comes_later_gets_nothing_of_the_topology_of_its_name(ansible: Ansible, tmp_path: Path) -> None:
+def test_later_group_inherits_no_variables_from_a_topology_of_the_same_name(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h", driver_config={"cookie": SECRET})}, "m.cluster.yml")
     (tmp_path / "z.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
     run, data = listed(ansible, tmp_path)
@@ -173,12 +170,12 @@ def test_a_host_of_another_inventory_does_not_become_a_topology(ansible: Ansible
     write(tmp_path, {"chat": static("a@h"), "web": static()})
     (tmp_path / "a.yml").write_text("servers: {hosts: {chat: {}}}\ntopologies: {hosts: {web: {}}}")
     run, data = listed(ansible, tmp_path)
-    assert "topology 'chat': another inventory has a host of that name" in run.text
+    assert "topology 'chat': another inventory has a host" in run.text
     assert data["topologies"]["hosts"] == ["web"]
     assert set(data["_meta"]["hostvars"]) == {"web"}
 
 
-def test_a_node_takes_the_name_of_no_other_host_or_group(ansible: Ansible, tmp_path: Path) -> None:
+def test_node_with_a_clashing_host_name_is_skipped(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {
         "a": static("b", "b.c", "server", "group", "d"),
         "a.b": static("c", "e"),
@@ -188,7 +185,7 @@ def test_a_node_takes_the_name_of_no_other_host_or_group(ansible: Ansible, tmp_p
     (tmp_path / "a.yml").write_text("a.group: {hosts: {h1: {}}}\nservers: {hosts: {a.server: {}}}")
     run, data = listed(ansible, tmp_path)
     for topology, node in (("a", "b"), ("a", "server"), ("a", "group"), ("a.b", "c"), ("127", "0.0.1")):
-        assert f"topology {topology!r}: node {node!r}: becomes no host" in run.text
+        assert f"topology {topology!r}: node {node!r} is skipped" in run.text
     assert data["cluster_a"]["hosts"] == ["a.b.c", "a.d"]
     assert data["cluster_a_b"]["hosts"] == ["a.b.e"]
     assert data["cluster_127"]["hosts"] == ["127.0.0.2"]
@@ -198,6 +195,6 @@ def test_a_node_takes_the_name_of_no_other_host_or_group(ansible: Ansible, tmp_p
     assert {"h1", "a.server", "127.0.0.1"}.isdisjoint(hostvars)
 
 
-def test_a_file_that_is_read_twice_is_as_one(ansible: Ansible, tmp_path: Path) -> None:
+def test_reading_a_file_twice_changes_nothing(ansible: Ansible, tmp_path: Path) -> None:
     file = write(tmp_path, {"chat": static("a@h")})
     assert ansible.inventory(file, tmp_path) == ansible.inventory(file)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inventory plugin: secrets and templates in its file."""
+"""Tests for secrets and templates in an inventory file."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def test_a_literal_secret_is_read_from_the_file_only_when_a_task_needs_it(ansibl
     assert evaluate(ansible, file, "it.s-me", "topology_driver_config") == {"cookie": SECRET, "port": 4000}
 
 
-def test_a_literal_secret_that_looks_like_a_template_is_not_one(ansible: Ansible, tmp_path: Path) -> None:
+def test_unsafe_secret_is_not_evaluated_as_a_template(ansible: Ansible, tmp_path: Path) -> None:
     topologies = (
         f"chat: {{strategy: static, config: {{nodes: []}}, driver_config: {{cookie: !unsafe '{TEMPLATE_TEXT}'}}}}"
     )

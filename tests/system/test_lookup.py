@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lookup in real templates."""
+"""Tests for the lookup ``nodes`` in real templates."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ def _message(run: Run) -> Any:
     return run.ok().of("localhost", "ansible.builtin.debug")["msg"]
 
 
-def test_options_are_one_topology(ansible: Ansible) -> None:
+def test_keyword_arguments_define_one_topology(ansible: Ansible) -> None:
     run = _evaluate(ansible, "query('selfheal.cluster.nodes', strategy='static', config={'nodes': ['a@127.0.0.1']})")
     assert _message(run) == [
         {"name": "a@127.0.0.1", "address": "127.0.0.1", "state": "ready", "attributes": {}, "port": None}
     ]
 
 
-def test_terms_are_topologies_that_take_what_they_lack_from_the_options(ansible: Ansible) -> None:
+def test_terms_inherit_missing_keys_from_the_keyword_arguments(ansible: Ansible) -> None:
     run = _evaluate(
         ansible,
         "query('selfheal.cluster.nodes', one, two, strategy='static') | map(attribute='name')",
@@ -37,8 +37,8 @@ def test_terms_are_topologies_that_take_what_they_lack_from_the_options(ansible:
     assert _message(run) == ["a@h", "b@h", "c@h"]
 
 
-def test_what_is_discovered_is_never_templated(ansible: Ansible) -> None:
-    # the value is made without a template's braces in a place that is trusted
+def test_discovered_data_is_never_evaluated_as_a_template(ansible: Ansible) -> None:
+    # Concatenate the braces, so that the trusted expression itself contains no nested template
     node = "{'name': 'a@h', 'attributes': {'label': '{' ~ '{ 1 + 1 }' ~ '}'}}"
     run = _evaluate(
         ansible,
@@ -47,7 +47,7 @@ def test_what_is_discovered_is_never_templated(ansible: Ansible) -> None:
     assert _message(run) == "{{ 1 + 1 }}"
 
 
-def test_a_failed_discovery_is_an_error_and_no_empty_list(ansible: Ansible) -> None:
+def test_failed_discovery_is_an_error_not_an_empty_list(ansible: Ansible) -> None:
     with nameserver({"app.example.test": ["127.0.8.1"]}) as server:
         config = {**server.config, "query": "gone.example.test", "node_basename": "app"}
         run = _evaluate(

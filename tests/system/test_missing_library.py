@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A library that is missing is told with the command that installs it, wherever it is missed."""
+"""A test that every plugin reports a missing library with the command that installs it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ CHAT: dict[str, Any] = {"strategy": "dns", "config": {"query": "chat.example.tes
 COMMAND = "-m pip install 'dnspython>=2.1'"
 
 
-def test_in_modules_inventory_and_lookup(tmp_path: Path) -> None:
+def test_module_inventory_and_lookup_show_the_install_command(tmp_path: Path) -> None:
     ansible = Ansible(tmp_path, PYTHONPATH=without_library(tmp_path, "dns"))
     topologies = tmp_path / "topologies"
     topologies.mkdir()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""membership and membership_info as a user runs them, on real Erlang nodes."""
+"""Tests for the modules ``membership`` and ``membership_info`` on real Erlang nodes."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def topology(nodes: Sequence[Beam], **options: Any) -> dict[str, Any]:
     }
 
 
-def test_from_alone_to_whole_and_then_nothing_more(ansible: Ansible) -> None:
+def test_unconnected_nodes_are_joined_and_a_second_run_changes_nothing(ansible: Ansible) -> None:
     with beams(3) as nodes:
         names = sorted(node.name for node in nodes)
         before = ansible.module(INFO, **topology(nodes))
@@ -53,7 +53,7 @@ def test_from_alone_to_whole_and_then_nothing_more(ansible: Ansible) -> None:
 
 
 @pytest.mark.parametrize("keywords", [{}, PACKED], ids=["in process", "as a module"])
-def test_a_verdict_of_fail_on_fails_the_task_and_leaves_the_result(ansible: Ansible, keywords: dict[str, Any]) -> None:
+def test_fail_on_fails_the_task_and_keeps_the_result(ansible: Ansible, keywords: dict[str, Any]) -> None:
     def task(module: str, nodes: Sequence[Beam], *words: str) -> Any:
         tasks = [{module: topology(nodes, fail_on=words), **keywords}]
         return ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}])
@@ -64,15 +64,15 @@ def test_a_verdict_of_fail_on_fails_the_task_and_leaves_the_result(ansible: Ansi
         assert "did you mean split?" in wrong.text
         assert not nodes[0].peers(), "nothing is changed"
 
-        look = task(INFO, nodes, "not_whole").of("localhost", INFO)
-        assert look["msg"] == "topology 'chat': fail_on: the verdict is split, and not_whole also applies"
-        assert (look["failed_on"], len(look["islands"])) == (["not_whole"], 2)
+        info = task(INFO, nodes, "not_whole").of("localhost", INFO)
+        assert info["msg"] == "topology 'chat': fail_on: the verdict is split, and not_whole also applies"
+        assert (info["failed_on"], len(info["islands"])) == (["not_whole"], 2)
 
         done = task(MEMBERSHIP, nodes, "split").ok().of("localhost", MEMBERSHIP)
         assert (done["verdict"], "failed_on" in done) == ("whole", False)
 
 
-def test_what_is_refused_is_a_warning_and_a_result(ansible: Ansible) -> None:
+def test_refusal_appears_as_a_warning_and_in_the_result(ansible: Ansible) -> None:
     with beams(3) as nodes:
         join(nodes)
         run = ansible.task(MEMBERSHIP, **topology(nodes[:2], policy={"prune": False, "scope": ["app@*"]})).ok()
@@ -83,7 +83,7 @@ def test_what_is_refused_is_a_warning_and_a_result(ansible: Ansible) -> None:
         assert is_whole(nodes)
 
 
-def test_a_wrong_cookie_is_said_as_such_and_not_shown(ansible: Ansible) -> None:
+def test_wrong_cookie_is_reported_without_being_shown(ansible: Ansible) -> None:
     wrong = "quite-another-cookie"
     with beams(2) as nodes:
         options = topology(nodes, driver_config={"cookie": wrong, "port": nodes[0].port})
@@ -119,12 +119,11 @@ def test_bad_input_is_a_clear_error(ansible: Ansible, options: dict[str, Any], e
     assert "Traceback" not in run.output
 
 
-def test_a_cookie_whose_letters_are_in_other_words_is_warned_of_in_words_that_can_be_read(ansible: Ansible) -> None:
-    """R13"""
+def test_short_cookie_causes_a_readable_warning(ansible: Ansible) -> None:
     options = {"topology": "chat", "strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
     run = ansible.task(INFO, **options, driver_config={"cookie": "app"})
-    assert "topology 'chat': driver_config.cookie has fewer than 6 characters. Ansible masks them" in run.text
-    assert "********@127.0.0.1" in result_of(run)["msg"], "they stay masked"
+    assert "topology 'chat': driver_config.cookie has fewer than 6 characters. Ansible masks this text" in run.text
+    assert "********@127.0.0.1" in result_of(run)["msg"], "the cookie stays masked"
     assert "fewer than" not in ansible.task(INFO, **options, driver_config={"cookie": COOKIE}).text
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module nodes_info, and the edge that all modules share, as a user meets them."""
+"""Tests for the module ``nodes_info``, and for the error handling that all modules share."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.harness.dns.nameserver import nameserver
 SECRET = "a-token-nobody-may-see"
 
 
-def test_it_lists_nodes_in_every_state(ansible: Ansible) -> None:
+def test_nodes_are_listed_in_every_state(ansible: Ansible) -> None:
     nodes = [
         "a@127.0.0.1",
         {"name": "b@host", "address": "127.0.0.2:4371", "state": "terminating", "attributes": {"x": 1}},
@@ -29,12 +29,12 @@ def test_it_lists_nodes_in_every_state(ansible: Ansible) -> None:
     assert (result["status"], result["reasons"], result["changed"]) == ("complete", [], False)
 
 
-def test_it_runs_in_check_mode(ansible: Ansible) -> None:
+def test_module_runs_in_check_mode(ansible: Ansible) -> None:
     result = ansible.module("selfheal.cluster.nodes_info", "--check", strategy="static", config={"nodes": ["a@h"]})
     assert result["status"] == "complete"
 
 
-def test_a_failed_discovery_fails_the_task_and_is_no_empty_list(ansible: Ansible) -> None:
+def test_failed_discovery_fails_the_task(ansible: Ansible) -> None:
     with nameserver({"app.example.test": ["127.0.8.1"]}) as server:
         config = {**server.config, "query": "app.example.test", "node_basename": "app", "timeout": 2}
         server.remove("app.example.test")
@@ -99,7 +99,7 @@ def test_bad_input_is_a_clear_error_that_names_the_topology(
     assert "Traceback" not in run.output
 
 
-def test_a_secret_shows_nowhere_not_even_where_the_argument_is_refused(ansible: Ansible) -> None:
+def test_secret_is_masked_even_in_the_error_for_an_invalid_argument(ansible: Ansible) -> None:
     play = {
         "hosts": "localhost",
         "gather_facts": False,

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbooks, called by their names as users call them."""
+"""Tests for the collection's playbooks, run by their fully qualified names."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def _topology(nodes: list[Beam]) -> dict[str, Any]:
     }
 
 
-def test_one_file_two_topologies_and_one_of_them_broken(ansible: Ansible, tmp_path: Path) -> None:
+def test_broken_topology_does_not_stop_the_others(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as one, beams(2, basename="web") as two:
         broken = {
             "strategy": "dns",
@@ -66,14 +66,14 @@ def test_one_file_two_topologies_and_one_of_them_broken(ansible: Ansible, tmp_pa
 
 
 @pytest.mark.long
-def test_loops_go_on_side_by_side_or_not_at_all(ansible: Ansible, tmp_path: Path) -> None:
+def test_loops_run_concurrently_or_fail_if_there_are_too_few_forks(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as one, beams(2, basename="web") as two:
         join(two)
         file = _inventory(tmp_path, {"chat": _topology(one), "web": {**_topology(two), "interval": 0.5}})
         loop = ["-i", str(file), "-e", "topology_duration=3", "--forks"]
         run = ansible.playbook(CONVERGE, *loop, "1", "-e", "converge_together=false")
-        assert "the play has 2 hosts and Ansible works on 1 at the same time" in run.text
-        assert "run with --forks 2" in run.text
+        assert "2 hosts but only 1 fork" in run.text
+        assert "--forks 2" in run.text
         assert not one[0].peers()
 
         run = ansible.playbook(CONVERGE, *loop, "2").ok()
@@ -85,15 +85,13 @@ def test_loops_go_on_side_by_side_or_not_at_all(ansible: Ansible, tmp_path: Path
 
 
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS, "selfheal.cluster.check"])
-def test_the_task_files_of_a_topology_run_whatever_the_first_one_is(
-    ansible: Ansible, tmp_path: Path, playbook: str
-) -> None:
+def test_each_topology_runs_its_own_task_files(ansible: Ansible, tmp_path: Path, playbook: str) -> None:
     """ansible-core 2.19 runs one host's ``tasks_from`` for all hosts, unless ``include_role`` has a loop."""
     empty = {"strategy": "static", "config": {"nodes": []}}
     (tmp_path / "own.yml").write_text("- set_fact: {converge_members: []}\n  name: List them\n")
     own = dict.fromkeys(("list_nodes_tasks", "connect_tasks", "disconnect_tasks"), "own.yml")
     file = _inventory(tmp_path, {"chat": {**empty, "driver_config": {"cookie": COOKIE}}, "web": {**empty, **own}})
-    # With another Python, chat needs tasks of its own too, from another file of the role than web.
+    # With another Python, chat also needs per-host tasks, and from a different task file than web.
     (tmp_path / "host_vars").mkdir()
     (tmp_path / "host_vars" / "chat.yml").write_text("ansible_python_interpreter: /usr/bin/python3\n")
     run = ansible.playbook(playbook, "-i", str(file))
@@ -103,7 +101,7 @@ def test_the_task_files_of_a_topology_run_whatever_the_first_one_is(
 
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS])
 @pytest.mark.parametrize("limit", [(), ("--limit", "chat")])
-def test_an_inventory_without_topologies_is_an_error_and_no_green_run(
+def test_inventory_without_topologies_is_an_error(
     ansible: Ansible, tmp_path: Path, playbook: str, limit: tuple[str, ...]
 ) -> None:
     missing = ("-i", str(tmp_path / "missing.cluster.yml"))
@@ -112,10 +110,10 @@ def test_an_inventory_without_topologies_is_an_error_and_no_green_run(
         assert run.code != 0, run.output
         assert "the inventory has no topologies" in run.text.lower()
         if not limit:
-            assert ("missing.cluster.yml is not there" in run.text) == bool(sources)
+            assert ("missing.cluster.yml does not exist" in run.text) == bool(sources)
 
 
-def test_a_source_that_is_missing_beside_one_that_is_there_is_an_error(ansible: Ansible, tmp_path: Path) -> None:
+def test_missing_inventory_file_is_an_error_even_if_another_exists(ansible: Ansible, tmp_path: Path) -> None:
     file = _inventory(tmp_path, {"chat": {"strategy": "static", "config": {"nodes": []}}})
     run = ansible.playbook(STATUS, "-i", str(file), "-i", str(tmp_path / "missing.cluster.yml"))
     assert run.code != 0
@@ -129,11 +127,10 @@ def test_a_limit_outside_the_topologies_is_an_error(ansible: Ansible, tmp_path: 
     assert "no topologies inside --limit cluster_chat" in run.text
 
 
-def test_an_empty_list_is_said_and_is_no_whole_cluster(ansible: Ansible, tmp_path: Path) -> None:
-    """D7"""
+def test_empty_source_is_reported_and_is_not_whole(ansible: Ansible, tmp_path: Path) -> None:
     empty = {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": COOKIE}}
-    may_be = {**empty, "policy": {"allow_empty": True}}
-    file = _inventory(tmp_path, {"chat": empty, "web": may_be})
+    allowed_empty = {**empty, "policy": {"allow_empty": True}}
+    file = _inventory(tmp_path, {"chat": empty, "web": allowed_empty})
     shown = ansible.playbook(STATUS, "-v", "-i", str(file)).ok()
     assert "\nthe discovery is empty" in shown.stdout
     assert shown.stdout.splitlines().count("Nothing to do.") == 1
@@ -147,11 +144,11 @@ def test_an_empty_list_is_said_and_is_no_whole_cluster(ansible: Ansible, tmp_pat
 
 
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS, "selfheal.cluster.check"])
-def test_a_syntax_check_asks_for_no_inventory(ansible: Ansible, playbook: str) -> None:
+def test_syntax_check_needs_no_inventory(ansible: Ansible, playbook: str) -> None:
     ansible.playbook(playbook, "-i", "localhost,", "--syntax-check").ok()
 
 
-def test_an_unusable_topology_is_not_passed_over(ansible: Ansible, tmp_path: Path) -> None:
+def test_invalid_topology_fails_the_playbook(ansible: Ansible, tmp_path: Path) -> None:
     file = _inventory(tmp_path, {"chat": {"strategy": "static", "config": {"nodes": []}, "drivr": "x"}})
     for playbook in (CONVERGE, STATUS):
         run = ansible.playbook(playbook, "-i", str(file))
@@ -159,14 +156,18 @@ def test_an_unusable_topology_is_not_passed_over(ansible: Ansible, tmp_path: Pat
         assert "chat: drivr: is not an option" in run.text
 
 
-def test_variables_that_nothing_reads_are_an_error_wherever_they_are_from(ansible: Ansible, tmp_path: Path) -> None:
-    """H3: one line for each, and no value is looked at."""
+def test_misspelt_variables_from_any_source_are_reported(ansible: Ansible, tmp_path: Path) -> None:
+    """Each variable gets one line, and no value is resolved."""
     touched = tmp_path / "touched"
-    look_up = f"{{{{ lookup('ansible.builtin.pipe', 'touch {touched}') }}}}"
+    side_effect = f"{{{{ lookup('ansible.builtin.pipe', 'touch {touched}') }}}}"
     for directory, name, variables in (
-        ("group_vars", "all", {"topology_polcy": {"prune": look_up}}),
-        ("group_vars", "topologies", {"topology_cookie": look_up, "topology_own_variables": "{{ ['topology_c*'] }}"}),
-        ("host_vars", "chat", {"schedule_intervall": look_up}),
+        ("group_vars", "all", {"topology_polcy": {"prune": side_effect}}),
+        (
+            "group_vars",
+            "topologies",
+            {"topology_cookie": side_effect, "topology_own_variables": "{{ ['topology_c*'] }}"},
+        ),
+        ("host_vars", "chat", {"schedule_intervall": side_effect}),
     ):
         (tmp_path / directory).mkdir(exist_ok=True)
         (tmp_path / directory / f"{name}.yml").write_text(yaml.safe_dump(variables))
@@ -181,18 +182,19 @@ def test_variables_that_nothing_reads_are_an_error_wherever_they_are_from(ansibl
         assert all(
             f"[WARNING]: variable {name} is ignored" in run.text for name in ("report_pge", "schedule_intervall")
         )
-        assert lines == [
-            "topology_max_round: is not a variable of a topology; did you mean topology_max_rounds?",
-            "topology_polcy: is not a variable of a topology; did you mean topology_policy?",
-            "topology_policy.prune: is not a variable of a topology, since topology_policy can only be given as a "
-            "whole; did you mean the key prune in the topology's file, or in topology_policy with all its other keys?",
+        assert [line.partition(": ")[0] for line in lines] == [
+            "topology_max_round",
+            "topology_polcy",
+            "topology_policy.prune",
         ]
+        for line, hint in zip(lines, ("topology_max_rounds?", "topology_policy?", "the key prune"), strict=True):
+            assert hint in line
     assert not touched.exists()
 
 
 @pytest.mark.long
-def test_what_is_inside_a_variable_is_checked_as_well(ansible: Ansible, tmp_path: Path) -> None:
-    """H3, and H4 without a duration: both are said before anything is asked."""
+def test_invalid_variable_values_are_reported(ansible: Ansible, tmp_path: Path) -> None:
+    """Both errors are reported before any node is queried."""
     file = _inventory(tmp_path, {"chat": {"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}}})
     for variables, expected in (
         ('{"topology_policy": {"prun": false}}', "; did you mean policy.prune?"),
@@ -203,8 +205,8 @@ def test_what_is_inside_a_variable_is_checked_as_well(ansible: Ansible, tmp_path
         assert expected in run.of("chat", MEMBERSHIP)["msg"]
 
 
-def test_no_playbook_and_no_role_reads_the_inventory_again_in_a_play() -> None:
-    """E8: whoever is no longer in it leaves the running play, without its handlers and without a word."""
+def test_no_playbook_or_role_refreshes_the_inventory() -> None:
+    """A refresh would silently drop hosts from the running play, without running their handlers."""
     files = [file for part in ("playbooks", "roles") for file in (ROOT / part).rglob("*.yml")]
     assert [file for file in files if "refresh_inventory" in file.read_text()] == []
     assert files

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The collection keeps working with an ansible-core that lacks the private names which it uses."""
+"""Tests that the collection still works if ansible-core renames the private names that it uses."""
 
 import ast
 import re
@@ -22,7 +22,7 @@ FOR_SUBCLASSES = {
     *("_read_config_data", "_cache", "_vars", "_compose", "_set_composite_vars"),
     *("_add_host_to_composed_groups", "_add_host_to_keyed_groups"),
 }
-"""What Ansible's developer guide tells action and inventory plugins to use."""
+"""The underscore names that Ansible's developer guide documents for action and inventory plugins."""
 NOT_ANSIBLE = {"_replace", "_asdict", "_fields", "_make", "_exit", "_cleanup_temp_files"}
 
 
@@ -49,7 +49,7 @@ def test_private_names_are_in_one_file() -> None:
 
 @pytest.fixture(scope="module")
 def renamed_core(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A copy of ansible-core in which these names are renamed, and so is one that the collection once relied on."""
+    """Return a copy of ansible-core in which the private names in use, and ``_no_log_values``, are renamed."""
     place = tmp_path_factory.mktemp("core")
     shutil.copytree(Path(ansible_core.__file__).parent, place / "ansible", ignore=shutil.ignore_patterns("*.pyc"))
     names = re.compile(rf"""(?<=[.'"])({"|".join((*USED, "_no_log_values"))})\b|(?<=def )({"|".join(USED)})\b""")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The example alerts and the dashboard: each metric in them is written, and Prometheus computes what they show."""
+"""Tests that the example alerts and dashboard use existing metrics and are valid for Prometheus."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ def _alerts() -> Iterator[str]:
         yield rule["expr"]
 
 
-def _shown(dashboard: dict[str, Any]) -> Iterator[str]:
-    """What the panels ask for, with the variable filled in as Grafana does it for all topologies."""
+def _panel_queries(dashboard: dict[str, Any]) -> Iterator[str]:
+    """Yield the dashboard's queries, with the topology variable expanded as Grafana does for "All"."""
     for panel in dashboard["panels"]:
         for target in panel["targets"]:
             yield target["expr"].replace("$topology", ".*")
@@ -46,27 +46,29 @@ def _metrics(text: str) -> set[str]:
     return set(re.findall(r"\bselfheal_cluster_\w+", text))
 
 
-def test_the_example_alerts_are_valid_and_tell_what_they_are_said_to_tell() -> None:
+def test_example_alerts_are_valid_and_pass_their_unit_tests() -> None:
     promtool("check", "rules", "selfheal.rules.yml", directory=EXAMPLES)
     promtool("test", "rules", "selfheal.rules.test.yml", directory=EXAMPLES)
 
 
-def test_each_metric_that_is_asked_for_is_one_that_is_written(dashboard: dict[str, Any]) -> None:
+def test_alerts_and_dashboard_use_only_existing_metrics(dashboard: dict[str, Any]) -> None:
     written = _metrics(metrics([reading("chat", result([names(3)], connected=[], pruned=[]))]))
     (topologies,) = (one["query"]["query"] for one in dashboard["templating"]["list"] if one["name"] == "topology")
-    for asked in (" ".join(_alerts()), " ".join(_shown(dashboard)), topologies):
-        assert _metrics(asked)
-        assert _metrics(asked) <= written
+    for queries in (" ".join(_alerts()), " ".join(_panel_queries(dashboard)), topologies):
+        assert _metrics(queries)
+        assert _metrics(queries) <= written
 
 
-def test_prometheus_understands_the_dashboard(dashboard: dict[str, Any], tmp_path: Path) -> None:
-    rules = [{"record": f"shown:{number}", "expr": expression} for number, expression in enumerate(_shown(dashboard))]
+def test_dashboard_queries_are_valid_promql(dashboard: dict[str, Any], tmp_path: Path) -> None:
+    rules = [
+        {"record": f"shown:{number}", "expr": expression} for number, expression in enumerate(_panel_queries(dashboard))
+    ]
     (tmp_path / "rules.yml").write_text(yaml.safe_dump({"groups": [{"name": "shown", "rules": rules}]}))
     promtool("check", "rules", "rules.yml", directory=tmp_path)
 
 
 def test_the_dashboard_shows_each_verdict_by_its_name(dashboard: dict[str, Any], tmp_path: Path) -> None:
-    """The time line is of numbers, and both it and the table show words."""
+    """The timeline's query returns numbers, and both the timeline and the table must map them to labels."""
     (table,) = (one for one in dashboard["panels"] if one["type"] == "table")
     (verdict,) = (one for one in table["fieldConfig"]["overrides"] if one["matcher"]["options"] == "Verdict")
     shown = verdict["properties"][0]["value"][0]["options"]

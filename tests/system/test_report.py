@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The status page and the metrics of real runs on real nodes: in a real browser, and before Prometheus' own judge."""
+"""Tests for the status page and the metrics of real runs, checked with a real browser and with promtool."""
 
 from __future__ import annotations
 
@@ -61,18 +61,18 @@ def _inventory(directory: Path, **topologies: Any) -> Path:
 
 
 class Files:
-    """The two files, and a run that writes them."""
+    """The paths of the status page and the metrics file, with a way to run a playbook that writes them."""
 
     def __init__(self, ansible: Ansible, directory: Path) -> None:
         self.page, self.metrics = directory / "clusters.html", directory / "selfheal.prom"
         self._ansible = ansible
 
     def run(self, playbook: str, inventory: Path, *arguments: str) -> Run:
-        asked = ["-e", f"report_page={self.page}", "-e", f"report_metrics={self.metrics}"]
-        return self._ansible.playbook(playbook, "-i", str(inventory), *asked, *arguments)
+        outputs = ["-e", f"report_page={self.page}", "-e", f"report_metrics={self.metrics}"]
+        return self._ansible.playbook(playbook, "-i", str(inventory), *outputs, *arguments)
 
     def samples(self) -> dict[str, float]:
-        """After promtool has found nothing to say against them."""
+        """Validate the metrics with promtool, and return their samples."""
         text = self.metrics.read_text()
         promtool("check", "metrics", text=text)
         lines = (line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))
@@ -84,8 +84,8 @@ def files(ansible: Ansible, tmp_path: Path) -> Files:
     return Files(ansible, tmp_path)
 
 
-def _of(run: Run) -> dict[str, Any]:
-    """The result of the task that wrote; it did so on one host."""
+def _write_result(run: Run) -> dict[str, Any]:
+    """Return the result of the task that wrote the files, which runs on exactly one host."""
     (found,) = (
         line["result"] for line in run.results if line["action"] in (REPORT, TABLE) and "files" in line["result"]
     )
@@ -97,7 +97,7 @@ def _statuses(shown: Page) -> dict[str, str]:
     return dict(zip(shown.texts("h2 .name"), (badge[1:] for badge in badges)))
 
 
-def test_a_split_a_whole_and_a_broken_one_are_seen(files: Files, chromium: Open, tmp_path: Path) -> None:
+def test_page_and_metrics_show_split_whole_and_failed_topologies(files: Files, chromium: Open, tmp_path: Path) -> None:
     with beams(5) as nodes, beams(2, basename="web") as web:
         join(nodes[:3])
         join(nodes[3:])
@@ -107,7 +107,7 @@ def test_a_split_a_whole_and_a_broken_one_are_seen(files: Files, chromium: Open,
         run = files.run(STATUS, inventory)
         assert run.code != 0, "a topology that fails fails the playbook, as without a report"
         assert "pay: discovery failed, so nothing was changed: " in run.stdout
-        assert _of(run)["changed"] is True
+        assert _write_result(run)["changed"] is True
         shown = chromium(files.page)
         assert _statuses(shown) == {"pay": "discovery failed", "chat": "split", "web": "whole"}
         assert shown.texts(".index a") == ["pay", "chat", "web"]
@@ -118,7 +118,7 @@ def test_a_split_a_whole_and_a_broken_one_are_seen(files: Files, chromium: Open,
         titles = shown.texts(f"{chat} svg.graph g > title")
         assert [title.split()[1] for title in titles] == [node.name for node in nodes]
         assert "Connection refused" in " ".join(shown.texts("section:nth-of-type(1)"))
-        assert any(nodes[3].name in line for line in shown.texts(f"{chat} .told li"))
+        assert any(nodes[3].name in line for line in shown.texts(f"{chat} .entries li"))
         (command,) = shown.texts("code")
         assert command == f"ansible-playbook -i {inventory} selfheal.cluster.converge --limit chat"
         _check_without_network(shown, files.page)
@@ -130,16 +130,16 @@ def test_a_split_a_whole_and_a_broken_one_are_seen(files: Files, chromium: Open,
         assert 'desired_nodes{topology="pay"}' not in samples
 
         before = files.page.read_text()
-        assert _of(files.run(STATUS, inventory))["changed"] is False
-        assert files.page.read_text() != before, "its times are those of the last run"
+        assert _write_result(files.run(STATUS, inventory))["changed"] is False
+        assert files.page.read_text() != before, "the timestamps are updated"
         assert COOKIE not in files.page.read_text() + files.metrics.read_text()
 
 
-def test_what_a_converging_run_did_is_seen(files: Files, chromium: Open, tmp_path: Path) -> None:
+def test_page_and_metrics_show_the_changes_of_a_converge_run(files: Files, chromium: Open, tmp_path: Path) -> None:
     with beams(3) as nodes:
         inventory = _inventory(tmp_path, chat=_topology(nodes), pay=BROKEN)
         checked = files.run(CONVERGE, inventory, "--check", "--diff", "--limit", "chat").ok()
-        assert _of(checked)["changed"] is True
+        assert _write_result(checked)["changed"] is True
         assert '+selfheal_cluster_islands{topology="chat"} 3' in checked.stdout
         assert not files.page.exists()
         assert not files.metrics.exists()
@@ -150,8 +150,8 @@ def test_what_a_converging_run_did_is_seen(files: Files, chromium: Open, tmp_pat
         shown = chromium(files.page)
         assert _statuses(shown) == {"pay": "discovery failed", "chat": "whole"}
         wait_until(lambda: _loads(shown, files.page) > 1, 90, "for the browser to load it again")
-        # While it is being loaded again it has no text.
-        wait_until(lambda: "What was done" in "".join(shown.texts("section:nth-of-type(2)")), 30, "what was done")
+        # The page has no text while it reloads.
+        wait_until(lambda: "Changes made" in "".join(shown.texts("section:nth-of-type(2)")), 30, "the list of changes")
         joined = f"joined {nodes[1].name}"
         wait_until(lambda: joined in "".join(shown.texts("section:nth-of-type(2)")), 30, joined)
         connected = {done["node"] for done in run.of("chat", MEMBERSHIP)["connected"]}
@@ -161,7 +161,7 @@ def test_what_a_converging_run_did_is_seen(files: Files, chromium: Open, tmp_pat
 
 
 def _loads(shown: Page, file: Path) -> int:
-    shown.evaluate("1")  # takes what the browser has reported since
+    shown.evaluate("1")  # collects the browser's pending events
     return shown.requests.count(file.as_uri())
 
 
@@ -174,12 +174,14 @@ def _check_without_network(shown: Page, file: Path) -> None:
     assert shown.evaluate("document.scripts.length") == 0
 
 
-def test_the_only_topology_and_it_fails(ansible: Ansible, files: Files, chromium: Open, tmp_path: Path) -> None:
+def test_page_is_written_even_if_the_only_topology_fails(
+    ansible: Ansible, files: Files, chromium: Open, tmp_path: Path
+) -> None:
     for broken in ({"strategy": "static", "config": {"nodes": []}, "drivr": "x"}, BROKEN):
         run = files.run(CONVERGE, _inventory(tmp_path, pay=broken))
         assert run.code != 0
-        (said,) = chromium(files.page).texts(".topology")
-        assert "Connection refused" in said if broken is BROKEN else "drivr: is not an option" in said
+        (text,) = chromium(files.page).texts(".topology")
+        assert "Connection refused" in text if broken is BROKEN else "drivr: is not an option" in text
         assert files.samples()['failed{topology="pay"}'] == 1
     assert ansible.playbook(CONVERGE, "-i", str(tmp_path / "app.cluster.yml")).code != 0
 
@@ -203,7 +205,7 @@ def test_a_topology_whose_host_is_unreachable_is_on_the_page(files: Files, chrom
         assert files.samples()['failed{topology="far"}'] == 1
 
 
-def test_results_can_be_handed_over_and_what_is_wrong_with_the_files_is_said(
+def test_role_accepts_explicit_results_and_reports_invalid_options(
     ansible: Ansible, files: Files, chromium: Open, tmp_path: Path
 ) -> None:
     def apply(**variables: Any) -> Run:
@@ -212,7 +214,7 @@ def test_results_can_be_handed_over_and_what_is_wrong_with_the_files_is_said(
         return ansible.playbook([{"hosts": "localhost", "gather_facts": False, "roles": roles}])
 
     run = apply(report_page=str(files.page), report_title="<b> {{ 7 * 7 }}", report_mode="0600").ok()
-    assert _of(run)["statuses"] == {"chat": "whole"}
+    assert _write_result(run)["statuses"] == {"chat": "whole"}
     assert files.page.stat().st_mode & 0o777 == 0o600
     assert chromium(files.page).texts("h1") == ["<b> 49"], "a title is the user's own template, and then text"
     for wrong, message in (
@@ -241,7 +243,7 @@ MESHES = {
 }
 
 
-def test_it_fits_a_telephone_and_a_screen_light_and_dark_and_runs_nothing(chromium: Open, tmp_path: Path) -> None:
+def test_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium: Open, tmp_path: Path) -> None:
     readings = [reading(f"{name}{HOSTILE if name == 'hostile' else ''}", given) for name, given in MESHES.items()]
     file = tmp_path / "page.html"
     file.write_text(page(readings, HOSTILE, TIME))
@@ -259,13 +261,13 @@ def test_it_fits_a_telephone_and_a_screen_light_and_dark_and_runs_nothing(chromi
             scrolls = shown.evaluate(
                 "[...document.querySelectorAll('.box')].map(box => box.scrollWidth > box.clientWidth)"
             )
-            assert scrolls.count(True) == (1 if width == 360 else 0), "the matrix scrolls in its own box on a telephone"
+            assert scrolls.count(True) == (1 if width == 360 else 0), "the matrix scrolls in its own box on a phone"
     assert len(colours) == 2
     assert shown.evaluate("document.title").startswith("<script>")
     assert shown.texts("img, script, iframe, form, object") == []
     assert any("{{ 7 * 7 }}" in name for name in shown.texts(".nodes .name"))
 
 
-def test_metrics_with_hostile_names_are_still_metrics(files: Files) -> None:
+def test_metrics_with_hostile_names_stay_valid(files: Files) -> None:
     files.metrics.write_text(metrics([reading(HOSTILE + "\\", result([names(3)])), reading("plain", {})]))
     assert any("</script>" in key for key in files.samples())

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role converge, on the hosts of an inventory and on localhost."""
+"""Tests for the role ``converge`` on localhost."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def _variables(nodes: list[Beam], **more: Any) -> dict[str, Any]:
 def _apply(ansible: Ansible, variables: dict[str, Any], *arguments: str) -> Run:
     roles = [{"role": "selfheal.cluster.converge", "vars": variables}]
     after = {"ansible.builtin.assert": {"that": "converge_result.converged is boolean"}}
-    # Of the user's other tasks: the variables of the topology come first.
+    # These defaults are meant for the user's other tasks. The topology's variables take precedence.
     defaults = {"selfheal.cluster.membership": {"topology": "other", "strategy": "gossip", "config": {}}}
     play = {"hosts": "localhost", "gather_facts": False, "module_defaults": defaults}
     play |= {"roles": roles, "post_tasks": [after]}
@@ -35,7 +35,7 @@ def _line(run: Run) -> str:
     return str(run.ok().of("localhost", "ansible.builtin.debug")["msg"])
 
 
-def test_on_localhost_with_variables(ansible: Ansible) -> None:
+def test_role_converges_a_topology_defined_by_variables(ansible: Ansible) -> None:
     with beams(3) as nodes:
         assert _line(_apply(ansible, _variables(nodes), "--check")).startswith(
             "chat: 1 of 3 nodes in the largest of 3 islands; would connect 2, prune 0"
@@ -48,7 +48,7 @@ def test_on_localhost_with_variables(ansible: Ansible) -> None:
         assert again == "chat: connected 0, pruned 0; now 3 of 3 nodes in one cluster"
 
 
-def test_its_arguments_are_checked(ansible: Ansible) -> None:
+def test_role_validates_its_arguments(ansible: Ansible) -> None:
     run = _apply(ansible, {"topology_config": {}})
     assert run.code != 0
     assert "topology_strategy" in run.text
@@ -57,11 +57,10 @@ def test_its_arguments_are_checked(ansible: Ansible) -> None:
     assert "topology_config" in run.text
 
 
-def test_its_variables_are_checked_on_any_host_and_those_of_no_topology_are_not(ansible: Ansible) -> None:
-    """H3"""
+def test_role_reports_misspelt_variables_but_a_plain_module_does_not(ansible: Ansible) -> None:
     config = {"nodes": ["app@127.0.0.1"]}
     variables = {"topology_strategy": "static", "topology_config": config, "topology_polcy": {"prune": False}}
     run = _apply(ansible, variables)
     assert run.code != 0
-    assert "topology_polcy: is not a variable of a topology; did you mean topology_policy?" in run.text
+    assert "topology_polcy: is not a topology variable; did you mean topology_policy?" in run.text
     ansible.task("selfheal.cluster.nodes_info", "-e", "topology_polcy=x", strategy="static", config=config).ok()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The task files on_join and on_leave, on real nodes: each called once for each event, whatever else fails."""
+"""Tests on real nodes that each hook runs once per event, even if something else fails."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
 from tests.harness.http_service import Handler, HttpService, running
 
 CONVERGE = "selfheal.cluster.converge"
-TOLD = "told.txt"
+EVENT_LOG = "events.txt"
 
 pytestmark = pytest.mark.long
 
@@ -40,22 +40,22 @@ def _inventory(directory: Path, **topology: Any) -> Path:
     return file
 
 
-def _write_down(directory: Path, name: str, *more: dict[str, Any]) -> str:
-    """A task file that adds a line for each event to a file, by a task file of its own beside it."""
+def _logging_hook(directory: Path, name: str, *more: dict[str, Any]) -> str:
+    """Write a hook that logs each event through a nested task file, and return its relative path."""
     text = "{{ converge_event.event }} {{ converge_event.node }} {{ converge_event.observer }}"
-    write = {"ansible.builtin.shell": f"echo '{text}' >> {directory / TOLD}"}
+    write = {"ansible.builtin.shell": f"echo '{text}' >> {directory / EVENT_LOG}"}
     (directory / "hooks").mkdir(exist_ok=True)
     (directory / "hooks" / f"write_{name}").write_text(yaml.safe_dump([write]))
     (directory / "hooks" / name).write_text(yaml.safe_dump([{"include_tasks": f"write_{name}"}, *more]))
     return f"hooks/{name}"
 
 
-def _told(directory: Path) -> list[str]:
-    return (directory / TOLD).read_text().splitlines() if (directory / TOLD).exists() else []
+def _logged_events(directory: Path) -> list[str]:
+    return (directory / EVENT_LOG).read_text().splitlines() if (directory / EVENT_LOG).exists() else []
 
 
-def test_each_event_calls_its_task_file_once_and_check_mode_calls_none(ansible: Ansible, tmp_path: Path) -> None:
-    files = {"on_join": _write_down(tmp_path, "joined.yml"), "on_leave": _write_down(tmp_path, "left.yml")}
+def test_each_event_runs_its_hook_once_and_check_mode_runs_none(ansible: Ansible, tmp_path: Path) -> None:
+    files = {"on_join": _logging_hook(tmp_path, "joined.yml"), "on_leave": _logging_hook(tmp_path, "left.yml")}
     with beams(4) as nodes:
         hub, *newcomers, stray = nodes
         join([hub, stray])
@@ -64,23 +64,21 @@ def test_each_event_calls_its_task_file_once_and_check_mode_calls_none(ansible: 
         checked = ansible.playbook(CONVERGE, "-i", str(file), "--check").ok()
         assert checked.of("chat", "selfheal.cluster.membership")["changed"] is True
         assert checked.of("chat", "selfheal.cluster.membership")["events"] == []
-        assert _told(tmp_path) == []
+        assert _logged_events(tmp_path) == []
 
         ansible.playbook(CONVERGE, "-i", str(file)).ok()
         assert is_whole([hub, *newcomers])
-        assert _told(tmp_path) == [
+        assert _logged_events(tmp_path) == [
             *(f"joined {node.name} {hub.name}" for node in newcomers),
             f"left {stray.name} {stray.name}",
         ]
 
         again = ansible.playbook(CONVERGE, "-i", str(file)).ok()
         assert "changed=0" in again.stdout
-        assert len(_told(tmp_path)) == 3
+        assert len(_logged_events(tmp_path)) == 3
 
 
-def test_neither_a_task_file_that_fails_nor_a_run_that_fails_loses_the_other_events(
-    ansible: Ansible, tmp_path: Path
-) -> None:
+def test_failed_hook_or_failed_run_does_not_skip_other_hooks(ansible: Ansible, tmp_path: Path) -> None:
     with beams(4) as nodes:
         hub, first, second, dead = nodes
         dead.kill()
@@ -90,7 +88,7 @@ def test_neither_a_task_file_that_fails_nor_a_run_that_fails_loses_the_other_eve
         }
         # fmt: off
         topology = _topology(
-            nodes, policy={"on_unreachable": "fail"}, on_join=_write_down(tmp_path, "joined.yml", fails)
+            nodes, policy={"on_unreachable": "fail"}, on_join=_logging_hook(tmp_path, "joined.yml", fails)
         )
         # fmt: on
         play = {
@@ -107,31 +105,29 @@ def test_neither_a_task_file_that_fails_nor_a_run_that_fails_loses_the_other_eve
             ],
         }
         run = ansible.playbook([play]).ok()
-        assert sorted(_told(tmp_path)) == sorted(f"joined {node.name} {hub.name}" for node in (first, second))
-        of_the_run, of_the_role = run.of("localhost", "ansible.builtin.debug")["msg"]
-        assert "policy.on_unreachable is 'fail'" in of_the_run
-        assert f"on_join of {first.name} failed: the balancer is away" in of_the_role
+        assert sorted(_logged_events(tmp_path)) == sorted(f"joined {node.name} {hub.name}" for node in (first, second))
+        run_error, role_error = run.of("localhost", "ansible.builtin.debug")["msg"]
+        assert "policy.on_unreachable is 'fail'" in run_error
+        assert f"on_join for {first.name} failed: the balancer is away" in role_error
         assert is_whole([hub, first, second])
 
 
 @pytest.mark.parametrize("key", ["on_join", "list_nodes_tasks"])
-def test_a_task_file_that_is_missing_is_an_error_before_anything_is_changed(
-    ansible: Ansible, tmp_path: Path, key: str
-) -> None:
+def test_missing_task_file_is_an_error_before_any_change(ansible: Ansible, tmp_path: Path, key: str) -> None:
     with beams(2) as nodes:
         file = _inventory(tmp_path, **_topology(nodes, **{key: "hooks/nowhere.yml"}))
         run = ansible.playbook(CONVERGE, "-i", str(file))
         assert run.code != 0
-        assert f"chat: {key}: there is no file {tmp_path}/hooks/nowhere.yml" in run.text
+        assert f"chat: {key}: the file {tmp_path}/hooks/nowhere.yml does not exist" in run.text
         assert not nodes[0].peers()
 
 
 class Webhook(HttpService):
-    """``told``: what it was sent. It fails the first time, as such services do."""
+    """A webhook that fails its first request, and records the bodies of later ones in ``received``."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.told: list[Any] = []
+        self.received: list[Any] = []
         self.fault = self._fail_once
 
     def _fail_once(self, handler: Handler) -> None:
@@ -139,11 +135,11 @@ class Webhook(HttpService):
         handler.answer(503, b"")
 
     def respond(self, handler: Handler) -> None:
-        self.told.append(json.loads(handler.rfile.read(int(handler.headers["Content-Length"]))))
+        self.received.append(json.loads(handler.rfile.read(int(handler.headers["Content-Length"]))))
         handler.answer(200, b"ok")
 
 
-def test_the_webhook_of_the_guide_is_told_when_the_verdict_changes(ansible: Ansible, tmp_path: Path) -> None:
+def test_webhook_from_the_guide_receives_verdict_changes(ansible: Ansible, tmp_path: Path) -> None:
     with beams(3, basename="chat") as nodes, running(Webhook()) as webhook:
         recipe = Recipe(ansible, tmp_path, "webhook", nodes)
         recipe.replace("https://hooks.example.net", webhook.url)
@@ -152,4 +148,4 @@ def test_the_webhook_of_the_guide_is_told_when_the_verdict_changes(ansible: Ansi
         join(nodes[:2])
         recipe.run().ok()
         recipe.run().ok()
-        assert webhook.told == [{"text": "chat: whole (was split)", "unreachable": []}]
+        assert webhook.received == [{"text": "chat: whole (was split)", "unreachable": []}]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Task files in the place of a driver: what the guide of the role shows, on real Serf agents."""
+"""Tests for task files that replace the driver, using the role guide's example on real Serf agents."""
 
 from __future__ import annotations
 
@@ -20,21 +20,21 @@ from tests.harness.exec.serf import Agent, agents, is_whole, join, wait_failed
 CONVERGE = "selfheal.cluster.converge"
 STATUS = "selfheal.cluster.status"
 TASK_FILES = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
-UNANSWERED = {"strategy": "dns", "config": {"query": "web.test", "nameservers": ["127.0.0.1"], "port": 1}}
+UNREACHABLE_SOURCE = {"strategy": "dns", "config": {"query": "web.test", "nameservers": ["127.0.0.1"], "port": 1}}
 
 
 def write(directory: Path, nodes: Sequence[Agent], **options: Any) -> Path:
-    """The documented files, for these nodes, with prunes that are confirmed without a wait in between.
+    """Write the guide's files for these nodes, with no wait between confirmations, and return the inventory file.
 
-    :param options: the topology's other options; None takes one out.
+    :param options: other options of the topology. None removes an option.
     """
     documented = files(guide("role"))
     shown = yaml.safe_load(documented["web.cluster.yml"])
     topology = {
         **shown["topologies"]["web"],
         "config": {"nodes": [node.node for node in nodes]},
-        "on_join": "told.yml",
-        "on_leave": "told.yml",
+        "on_join": "hook.yml",
+        "on_leave": "hook.yml",
         **options,
     }
     topology["policy"] = {**topology["policy"], "confirmation_interval": 0}
@@ -42,20 +42,20 @@ def write(directory: Path, nodes: Sequence[Agent], **options: Any) -> Path:
     for name in ("list", "connect", "disconnect"):
         (directory / "serf" / f"{name}.yml").write_text(documented[f"serf/{name}.yml"])
     event = "{{ converge_event.event }} {{ converge_event.node }}"
-    told = {"ansible.builtin.shell": f"echo '{event}' >> {directory}/told"}
-    (directory / "told.yml").write_text(yaml.safe_dump([told]))
+    hook = {"ansible.builtin.shell": f"echo '{event}' >> {directory}/events"}
+    (directory / "hook.yml").write_text(yaml.safe_dump([hook]))
     given = {key: value for key, value in topology.items() if value is not None}
     file = directory / "web.cluster.yml"
     file.write_text(yaml.safe_dump({**shown, "topologies": {"web": given}}))
     return file
 
 
-def told(directory: Path) -> list[str]:
-    return (directory / "told").read_text().splitlines() if (directory / "told").exists() else []
+def logged_events(directory: Path) -> list[str]:
+    return (directory / "events").read_text().splitlines() if (directory / "events").exists() else []
 
 
 def result(run: Run, topology: str = "web") -> dict[str, Any]:
-    """``converge_result``."""
+    """Return the topology's last ``converge_result``."""
     facts = [line["result"].get("ansible_facts", {}) for line in run.results if line["host"] == topology]
     return dict([fact["converge_result"] for fact in facts if fact.get("converge_result")][-1])
 
@@ -92,18 +92,18 @@ def test_the_documented_tasks_heal_and_then_change_nothing(ansible: Ansible, tmp
         assert (done["changed"], done["converged"], done["status"]) == (True, True, "complete")
         assert done["connected"] == predicted["connected"]
         assert done["islands"] == [["web1", "web2", "web3"]]
-        assert told(tmp_path) == ["joined web2", "joined web3"]
+        assert logged_events(tmp_path) == ["joined web2", "joined web3"]
         assert "web: connected 2, pruned 0; now 3 of 3 nodes in one cluster" in run.text
         assert "WARNING" not in run.output
 
         again = ansible.playbook(CONVERGE, "-i", str(file)).ok()
         assert "changed=0" in again.stdout
         assert (result(again)["changed"], result(again)["converged"]) == (False, True)
-        assert len(told(tmp_path)) == 2
+        assert len(logged_events(tmp_path)) == 2
 
 
 @pytest.mark.long
-def test_a_failed_agent_goes_when_discovery_misses_it_and_not_before(ansible: Ansible, tmp_path: Path) -> None:
+def test_failed_agent_is_pruned_only_after_the_source_drops_it(ansible: Ansible, tmp_path: Path) -> None:
     with agents(3) as nodes:
         join(nodes)
         *staying, gone = nodes
@@ -117,35 +117,35 @@ def test_a_failed_agent_goes_when_discovery_misses_it_and_not_before(ansible: An
         pruned = result(ansible.playbook(CONVERGE, "-i", str(write(tmp_path, staying))).ok())
         assert {action["node"] for action in pruned["pruned"]} == {"web3"}
         assert (pruned["converged"], staying[0].members()["web3"]) == (True, "left")
-        assert told(tmp_path) == ["left web3"]
+        assert logged_events(tmp_path) == ["left web3"]
 
 
 READ_NOTHING = [{"ansible.builtin.debug": {"msg": "nothing is set"}}]
 FAILS = [{"ansible.builtin.fail": {"msg": "the switch is locked"}}]
 NO_LIST = [{"ansible.builtin.set_fact": {"converge_views": {"web1": "web2"}}}]
-NOBODY = [{"ansible.builtin.set_fact": {"converge_views": {}, "converge_unreachable": {"web1": "it is off"}}}]
+NONE_RESPONDS = [{"ansible.builtin.set_fact": {"converge_views": {}, "converge_unreachable": {"web1": "it is off"}}}]
 
 WRONG: dict[str, tuple[Any, str]] = {
-    "one-missing": ({"connect_tasks": None}, "connect_tasks: is required too"),
-    "with-driver": ({"driver_config": {"port": 1}}, "driver_config: is an option of drivers"),
-    "facts-alone": (dict.fromkeys(TASK_FILES), "facts: is for list_nodes_tasks"),
-    "no-file": ({"on_join": "nowhere.yml"}, "on_join: there is no file "),
+    "one-missing": ({"connect_tasks": None}, "connect_tasks: is required together with"),
+    "with-driver": ({"driver_config": {"port": 1}}, "driver_config: cannot be combined with"),
+    "facts-alone": (dict.fromkeys(TASK_FILES), "facts: applies only with list_nodes_tasks"),
+    "no-file": ({"on_join": "nowhere.yml"}, "on_join: the file "),
     "no-round": ({"max_rounds": 0}, "max_rounds: 0 is less than 1"),
     "policy": ({"policy": {"max_prune": "few"}}, "policy.max_prune: 'few'"),
     "strategy": ({"strategy": "nowhere"}, "'nowhere' is unknown"),
-    "unanswered": (UNANSWERED, "topology 'unanswered': discovery failed, so nothing was changed: "),
-    "fails": (FAILS, "the tasks that list failed, so nothing was changed: the switch is locked"),
+    "unanswered": (UNREACHABLE_SOURCE, "topology 'unanswered': discovery failed, so nothing was changed: "),
+    "fails": (FAILS, "list_nodes_tasks failed, so nothing was changed: the switch is locked"),
     "sets-nothing": (READ_NOTHING, "so nothing was changed: converge_views is not set"),
     "no-list": (NO_LIST, "so nothing was changed: converge_views['web1'] is not a list of names"),
     "nobody": (
-        NOBODY,
+        NONE_RESPONDS,
         "none of the 2 desired nodes answered, so nothing was changed: web1: it is off; web2: the tasks",
     ),
 }
 
 
 @pytest.mark.long
-def test_what_cannot_be_done_is_told_and_nothing_is_changed(ansible: Ansible, tmp_path: Path) -> None:
+def test_invalid_options_and_failing_task_files_are_reported_without_changes(ansible: Ansible, tmp_path: Path) -> None:
     file = write(tmp_path, [], config={"nodes": ["web1", "web2"]})
     inventory = yaml.safe_load(file.read_text())
     base = inventory["topologies"].pop("web")
@@ -159,8 +159,8 @@ def test_what_cannot_be_done_is_told_and_nothing_is_changed(ansible: Ansible, tm
     run = ansible.playbook(CONVERGE, "-i", str(file))
     assert run.code != 0
     for name, (_wrong, expected) in WRONG.items():
-        told = [line["result"]["msg"] for line in run.results if line["host"] == name and "msg" in line["result"]]
-        assert any(expected in text for text in told), name
+        messages = [line["result"]["msg"] for line in run.results if line["host"] == name and "msg" in line["result"]]
+        assert any(expected in text for text in messages), name
         assert " ".join(expected.split()) in run.text, name
     assert not re.search(r"step_(dis)?connect\.yml", run.output)
     assert result(run, "unanswered")["status"] == "failed"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rulebook in a real ansible-rulebook: real nodes are healed because their source has changed."""
+"""Tests for the rulebooks in a real ansible-rulebook, which heals real nodes when their source changes."""
 
 from __future__ import annotations
 
@@ -27,16 +27,16 @@ from tests.harness.waiting import wait_until
 
 PAUSE = 2
 REPEAT = 8
-RARELY = 3600
+LONG_INTERVAL = 3600
 MEMBERSHIP = "selfheal.cluster.membership"
-_SOON = 120
+_TIMEOUT = 120
 
 pytestmark = pytest.mark.long
 
 
 @contextmanager
 def _healing(ansible: Ansible, api: KubeDouble, nodes: Sequence[Beam], alone: Beam) -> Iterator[Rulebook]:
-    """The rulebook, which keeps ``nodes`` whole as pods, and has another topology beside."""
+    """Run the rulebook ``heal`` with two topologies: ``nodes`` as Kubernetes pods, and the single node ``alone``."""
     config = {"namespace": api.namespace, "node_basename": "app", "lookup": "pods", **api.auth}
     config["api_key"] = "{{ lookup('ansible.builtin.env', 'CHAT_API_KEY') }}"
     driver_config = {"cookie": "{{ lookup('ansible.builtin.env', 'CHAT_COOKIE') }}", "port": nodes[0].port}
@@ -46,7 +46,7 @@ def _healing(ansible: Ansible, api: KubeDouble, nodes: Sequence[Beam], alone: Be
     web = {**static, "driver_config": {**driver_config, "port": alone.port}}
     file = ansible.home / "app.cluster.yml"
     file.write_text(json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"chat": chat, "web": web}}))
-    variables = {"heal_interval": RARELY, "heal_pause": PAUSE, "heal_repeat": REPEAT}
+    variables = {"heal_interval": LONG_INTERVAL, "heal_pause": PAUSE, "heal_repeat": REPEAT}
     environment = {"CHAT_API_KEY": TOKEN, "CHAT_COOKIE": COOKIE}
     with rulebook(ansible, "selfheal.cluster.heal", file, environment, **variables) as healing:
         yield healing
@@ -62,7 +62,7 @@ def _pod(node: Beam) -> str:
 
 def _wait_whole(running: Rulebook, nodes: Sequence[Beam], what: str) -> None:
     try:
-        wait_until(lambda: is_whole(nodes), _SOON, what)
+        wait_until(lambda: is_whole(nodes), _TIMEOUT, what)
     except AssertionError as error:
         raise AssertionError(f"{error}\n{running.output}") from None
 
@@ -72,7 +72,7 @@ def _chat(running: Rulebook) -> list[dict[str, Any]]:
 
 
 def _wait_converged(running: Rulebook, nodes: Sequence[Beam]) -> None:
-    """A converge has ended that knew of all of them."""
+    """Wait until a converge that listed exactly these nodes has finished."""
     everyone = {node.name for node in nodes}
 
     def is_known() -> bool:
@@ -80,19 +80,19 @@ def _wait_converged(running: Rulebook, nodes: Sequence[Beam]) -> None:
         return bool(results) and set(results[-1].get("desired", ())) == everyone and results[-1]["converged"]
 
     try:
-        wait_until(is_known, _SOON, "a converge of all")
+        wait_until(is_known, _TIMEOUT, "a converge of all")
     except AssertionError as error:
         raise AssertionError(f"{error}\n{running.output}") from None
 
 
 def _overlaps(running: Rulebook, host: str) -> list[tuple[float, float]]:
-    """When converges of the host ended, and the next ones began, where that was before."""
+    """Return ``(end, next start)`` for each converge of the host that started before the previous one ended."""
     spans = running.spans(host, MEMBERSHIP)
     following = (began for began, _ended in spans[1:])
     return [(ended, began) for (_began, ended), began in zip(spans, following, strict=False) if began < ended]
 
 
-def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
+def test_rulebook_keeps_a_cluster_whole_through_changes_and_outages(ansible: Ansible) -> None:
     with ExitStack() as stack:
         api = stack.enter_context(kube_api())
         nodes = stack.enter_context(beams(12))
@@ -101,8 +101,8 @@ def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
             _add(api, node)
         running = stack.enter_context(_healing(ansible, api, nodes, alone))
 
-        _wait_whole(running, nodes[:3], "what it found when it started to be healed")
-        wait_until(lambda: bool(running.results("web", MEMBERSHIP)), _SOON, "the other topology")
+        _wait_whole(running, nodes[:3], "the initial nodes to be connected")
+        wait_until(lambda: bool(running.results("web", MEMBERSHIP)), _TIMEOUT, "the other topology")
 
         _add(api, nodes[3])
         _wait_whole(running, nodes[:4], "a new node to be connected")
@@ -114,7 +114,7 @@ def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
         _wait_whole(running, nodes, "a burst of new nodes to be connected")
         _wait_converged(running, nodes)
         seconds = time.monotonic() - began
-        # One a pause, and those that say that all is as it was.
+        # At most one converge per pause, plus those for the periodic "unchanged" events.
         most = 2 + math.ceil(seconds / PAUSE) + math.ceil(seconds / REPEAT)
         assert len(_chat(running)) - before <= most, running.output
 
@@ -122,15 +122,15 @@ def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
         failures = running.count("'event': 'discovery_failed'")
         api.remove_pod(_pod(nodes[-1]))
         running.wait_for("'event': 'discovery_failed'", failures + 1)
-        assert is_whole(nodes), "a source that failed took a member away"
+        assert is_whole(nodes), "a failed discovery removed a member"
         api.heal()
         _wait_whole(running, nodes[:-1], "the node that is gone to be pruned once the source answers")
         assert nodes[-1].peers() == set()
 
         nodes[0].forget()
         nodes[0].eval(f"erlang:disconnect_node('{nodes[1].name}')")
-        wait_until(lambda: bool(nodes[0].downs()), _SOON, "the mesh to be torn")
-        _wait_whole(running, nodes[:-1], "what the source knows nothing of to be healed")
+        wait_until(lambda: bool(nodes[0].downs()), _TIMEOUT, "the link to break")
+        _wait_whole(running, nodes[:-1], "a broken link to be repaired without a source change")
 
         assert _overlaps(running, "chat") == [], running.output
         assert not any(secret in running.output for secret in (TOKEN, COOKIE)), running.output
@@ -138,8 +138,8 @@ def test_it_keeps_a_cluster_whole(ansible: Ansible) -> None:
         running.terminate()
 
 
-def test_two_topologies_in_one_window_are_one_action_with_events(ansible: Ansible) -> None:
-    """E9: the documented rule, whose playbook is limited to both of them; and what becomes of SIGTERM."""
+def test_documented_throttle_merges_two_topologies_into_one_action(ansible: Ansible) -> None:
+    """The playbook is limited to both topologies, and SIGTERM stops the rulebook."""
     shown = files(guide("events"))["together.yml"]
     assert shown.count("10 seconds") == 1
     with beams(2) as nodes:
@@ -163,8 +163,10 @@ def test_two_topologies_in_one_window_are_one_action_with_events(ansible: Ansibl
 
 
 class Controller(HttpService):
-    """As much of the API of AWX as launches a job template. ``launched`` is what it was given with each launch, and
-    ``status`` that of all jobs for a topology."""
+    """A fake AWX API that can launch one job template.
+
+    ``launched`` holds the body of each launch request. ``status`` sets the status of all jobs of a topology.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -188,9 +190,9 @@ class Controller(HttpService):
             self._answer(handler, 200, {"version": "24.6.1"})
 
     def _template(self) -> dict[str, Any]:
-        asked = {f"ask_{what}_on_launch": False for what in ("labels", "inventory", "variables")}
+        prompts = {f"ask_{what}_on_launch": False for what in ("labels", "inventory", "variables")}
         return {
-            **{"id": 7, "type": "job_template", "name": "selfheal", "ask_limit_on_launch": True, **asked},
+            **{"id": 7, "type": "job_template", "name": "selfheal", "ask_limit_on_launch": True, **prompts},
             "related": {"launch": "/api/v2/job_templates/7/launch/"},
             "summary_fields": {"organization": {"name": "selfheal"}},
         }
@@ -219,12 +221,12 @@ def _healing_by_jobs(ansible: Ansible, controller: Controller, **variables: Any)
 
 def _wait_launched(healing: Rulebook, controller: Controller, topology: str, times: int) -> None:
     try:
-        wait_until(lambda: controller.count(topology) >= times, _SOON, f"{times} launches for {topology}")
+        wait_until(lambda: controller.count(topology) >= times, _TIMEOUT, f"{times} launches for {topology}")
     except AssertionError as error:
         raise AssertionError(f"{error}\n{healing.output}") from None
 
 
-def test_what_changes_during_a_job_launches_another_after_it(ansible: Ansible) -> None:
+def test_change_during_a_job_launches_another_job_afterwards(ansible: Ansible) -> None:
     with nameserver({QUERY: ["127.0.8.1"]}) as server, running(Controller()) as controller:
         controller.status["web"] = "running"
         variables = {"heal_topologies": {"web": web_topology(server)}, "heal_interval": 0.2, "heal_repeat": 0}
@@ -253,8 +255,8 @@ def test_topologies_that_change_together_get_a_job_each(ansible: Ansible) -> Non
     assert {launch["limit"] for launch in controller.launched} == set(topologies)
 
 
-def test_a_job_that_hangs_holds_up_no_other_topology(ansible: Ansible) -> None:
-    """Each action takes one of the places that ansible-rulebook has for them, here three."""
+def test_hanging_job_does_not_block_other_topologies(ansible: Ansible) -> None:
+    """Each action occupies one of ansible-rulebook's slots, of which there are three here."""
     topology = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
     with running(Controller()) as controller:
         controller.status["chat"] = "running"
@@ -267,9 +269,9 @@ def test_a_job_that_hangs_holds_up_no_other_topology(ansible: Ansible) -> None:
             _wait_launched(healing, controller, "chat", 3)
 
 
-def test_a_wrong_topology_ends_it_with_a_word_on_what_is_wrong(ansible: Ansible, tmp_path: Path) -> None:
+def test_invalid_topology_stops_the_rulebook_with_its_error(ansible: Ansible, tmp_path: Path) -> None:
     file = tmp_path / "app.cluster.yml"
     file.write_text("plugin: selfheal.cluster.nodes\ntopologies: {chat: {strategy: dns}}\n")
     with rulebook(ansible, "selfheal.cluster.heal", file) as running:
-        assert running.process.wait(_SOON) != 0
+        assert running.process.wait(_TIMEOUT) != 0
     assert f"{file}: topology 'chat': config.query: is required by 'dns'" in running.output

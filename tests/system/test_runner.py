@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All topologies of an inventory in one process: each as if it were alone."""
+"""Tests that the runner handles all topologies in one process without one affecting another."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ from tests.harness.waiting import wait_until
 
 CONVERGE = "selfheal.cluster.converge"
 LONG = 60
-OF_ONE = 5
-"""The threads of a process in which one run waits for a nameserver."""
+THREADS_OF_ONE_RUN = 5
+"""The number of threads in a process whose only run is waiting for a nameserver."""
 
 pytestmark = pytest.mark.long
 
@@ -50,7 +50,7 @@ def inventory(directory: Path, **topologies: Any) -> Path:
     return file
 
 
-def test_what_is_wrong_with_one_topology_is_its_own(ansible: Ansible, tmp_path: Path) -> None:
+def test_failure_of_one_topology_does_not_affect_the_others(ansible: Ansible, tmp_path: Path) -> None:
     with (
         beams(2) as one,
         beams(2, basename="web") as other,
@@ -67,10 +67,10 @@ def test_what_is_wrong_with_one_topology_is_its_own(ansible: Ansible, tmp_path: 
                 "driver_config": {"cookie": COOKIE},
             },
             misspelt=topology(one, polcy={}),
-            telling=topology(third, on_join="told.yml"),
+            telling=topology(third, on_join="hook.yml"),
         )
-        told = "{{ inventory_hostname }} has {{ converge_event.node }}"
-        (tmp_path / "told.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": told}}]))
+        message = "{{ inventory_hostname }} has {{ converge_event.node }}"
+        (tmp_path / "hook.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": message}}]))
         arguments = (CONVERGE, "-i", str(file), "-e", f"report_page={tmp_path / 'status.html'}")
         checked = ansible.playbook(*arguments, "--check", "--diff", "--limit", "split")
         assert re.search(r"split +split +1/2 .* would connect 1", checked.stdout), checked.output
@@ -94,8 +94,8 @@ def test_what_is_wrong_with_one_topology_is_its_own(ansible: Ansible, tmp_path: 
         assert COOKIE not in run.output + page
 
 
-def test_each_is_read_as_a_task_of_its_own_reads_it(ansible: Ansible, tmp_path: Path) -> None:
-    """Whatever the first host, ansible.cfg and the file say: templates with ``hostvars``, dates, options left out."""
+def test_runner_resolves_variables_as_an_ordinary_task_would(ansible: Ansible, tmp_path: Path) -> None:
+    """This covers templates with ``hostvars``, dates and omitted options, whatever the first host or strategy is."""
     # ansible-core 2.22 redacts each value of an encrypted file in all output, so the port is not a short number.
     alone = {
         "strategy": "static",
@@ -125,15 +125,15 @@ def test_each_is_read_as_a_task_of_its_own_reads_it(ansible: Ansible, tmp_path: 
     )
     assert run.code == 2
     lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", run.stdout, re.MULTILINE))
-    untold = dict.fromkeys(("dated", "grouped", "omitted", "undefined"), "no node answers")
-    assert lines == {**untold, "elsewhere": "run failed", "without": "run failed"}, run.output
+    unreachable = dict.fromkeys(("dated", "grouped", "omitted", "undefined"), "no node answers")
+    assert lines == {**unreachable, "elsewhere": "run failed", "without": "run failed"}, run.output
     assert "paused: no changes are made until 2099-12-24 18:00 UTC" in run.stdout
     assert "no answer from app@127.0.0.9" in run.stdout
     assert COOKIE not in run.output
 
 
-def test_other_plays_of_the_playbook_count(ansible: Ansible, tmp_path: Path) -> None:
-    """What was read before, who failed before, and what ``import_playbook`` gives all topologies."""
+def test_runner_respects_earlier_plays_and_import_playbook_vars(ansible: Ansible, tmp_path: Path) -> None:
+    """Earlier results and failed hosts carry over, and the ``vars`` of ``import_playbook`` reach all topologies."""
     with beams(2) as one, beams(2, basename="web") as other:
         file = inventory(tmp_path, chat=topology(one), held=topology(other), web=topology(other, on_join="missing.yml"))
         metrics = tmp_path / "metrics.prom"
@@ -163,15 +163,15 @@ def test_hook_of_the_wrong_type_fails_each_topology(ansible: Ansible, tmp_path: 
     assert reasons == ["chat", "web"], run.output
 
 
-def test_whoever_kills_the_runs_takes_no_result_along(ansible: Ansible, tmp_path: Path) -> None:
+def test_killing_the_runner_keeps_the_finished_results(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as one, beams(2, basename="web") as other, faulty_nameserver(silence) as silent:
         hanging = {
             "strategy": "dns",
             "config": {"query": "x.test", "node_basename": "x", "timeout": LONG, **silent.config},
             "driver_config": {"cookie": COOKIE},
         }
-        file = inventory(tmp_path, chat=topology(one), hanging=hanging, web=topology(other, on_join="told.yml"))
-        (tmp_path / "told.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": "web was told"}}]))
+        file = inventory(tmp_path, chat=topology(one), hanging=hanging, web=topology(other, on_join="hook.yml"))
+        (tmp_path / "hook.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": "the hook of web ran"}}]))
         page = tmp_path / "status.html"
         with run_playbook(ansible, CONVERGE, "-i", str(file), "-e", f"report_page={page}") as running:
             wait_until(lambda: is_whole(one) and is_whole(other), 60, "the others to be healed")
@@ -183,11 +183,9 @@ def test_whoever_kills_the_runs_takes_no_result_along(ansible: Ansible, tmp_path
             output = running.ends()
         lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", output, re.MULTILINE))
         assert lines == {"chat": "whole", "hanging": "run failed", "web": "whole"}, output
-        assert (
-            "hanging: SIGKILL ended the process of all runs before this one was over; running again is safe" in output
-        )
+        assert "hanging: the runner process was ended by SIGKILL" in output
         assert "topology 'hanging': the run failed" in output
-        assert "web was told" in output
+        assert "the hook of web ran" in output
         assert ">hanging<" in page.read_text()
 
 
@@ -207,7 +205,7 @@ def test_a_fleet_with_more_members_than_open_files_is_whole(ansible: Ansible, tm
 
 
 @pytest.mark.parametrize("whom", ["playbook", "worker"])
-def test_no_loop_outlives_who_started_it(ansible: Ansible, tmp_path: Path, whom: str) -> None:
+def test_loop_stops_when_its_parent_is_killed(ansible: Ansible, tmp_path: Path, whom: str) -> None:
     with beams(2) as nodes:
         file = inventory(tmp_path, chat=topology(nodes, duration=LONG))
         with run_playbook(ansible, CONVERGE, "-i", str(file)) as running:
@@ -219,8 +217,8 @@ def test_no_loop_outlives_who_started_it(ansible: Ansible, tmp_path: Path, whom:
         assert is_whole(nodes)
 
 
-def test_a_loop_that_cannot_begin_says_so_at_once(ansible: Ansible, tmp_path: Path) -> None:
-    """It begins again where that can help. Those that are refused keep no other one from the process of all."""
+def test_loop_that_cannot_start_is_reported_at_once(ansible: Ansible, tmp_path: Path) -> None:
+    """A loop is retried if that can help. Invalid topologies do not keep the others out of the runner."""
     cookie = tmp_path / "cookie"
     with beams(2) as one, beams(2, basename="web") as other:
         late = topology(other, driver_config={"cookie_file": str(cookie), "port": other[0].port})
@@ -239,12 +237,14 @@ def test_a_loop_that_cannot_begin_says_so_at_once(ansible: Ansible, tmp_path: Pa
             )
             for name, problem in (
                 ("misspelt", "config.nodez"),
-                ("starting", "on_awaiting_start: is for single runs"),
+                ("starting", "on_awaiting_start: cannot be combined with duration"),
                 ("undefined", "config: "),
             ):
-                assert running.shows("ended: it failed: " + problem), running.output
-                assert re.search(f"^ *{name} .* ended: it failed: {re.escape(problem)}", running.output, re.MULTILINE)
-            wait_until(lambda: is_whole(one), 60, "the loop that is well")
+                assert running.shows("ended: the loop failed: " + problem), running.output
+                assert re.search(
+                    f"^ *{name} .* ended: the loop failed: {re.escape(problem)}", running.output, re.MULTILINE
+                )
+            wait_until(lambda: is_whole(one), 60, "the healthy loop")
             assert not is_whole(other)
             cookie.write_text(COOKIE)
             cookie.chmod(0o600)
@@ -256,8 +256,8 @@ def test_a_loop_that_cannot_begin_says_so_at_once(ansible: Ansible, tmp_path: Pa
         assert lines["misspelt"] == lines["starting"] == lines["undefined"] == "run failed", output
 
 
-def test_what_is_said_of_one_topology_is_not_for_the_others(ansible: Ansible, tmp_path: Path) -> None:
-    """Where it is left out by a condition, which Ansible asks of the first one, and where its task file cannot be."""
+def test_condition_and_hook_errors_apply_to_each_topology_separately(ansible: Ansible, tmp_path: Path) -> None:
+    """Ansible evaluates the condition of a ``run_once`` task only for the first host, so the runner must do it."""
     with beams(2) as one, beams(2, basename="web") as other:
         file = inventory(
             tmp_path,
@@ -266,20 +266,20 @@ def test_what_is_said_of_one_topology_is_not_for_the_others(ansible: Ansible, tm
             listed=topology(one, on_join=["joined.yml"]),
             web=topology(other),
         )
-        for left_out, healed in (("web", one), ("chat", other)):
+        for skipped, healed in (("web", one), ("chat", other)):
             run = ansible.playbook(
-                [{"import_playbook": CONVERGE, "when": f"inventory_hostname != '{left_out}'"}], "-i", str(file)
+                [{"import_playbook": CONVERGE, "when": f"inventory_hostname != '{skipped}'"}], "-i", str(file)
             )
             assert run.code == 2
             assert is_whole(healed), run.output
-            assert is_whole(other) == (left_out == "chat")
+            assert is_whole(other) == (skipped == "chat")
             lines = dict(re.findall(r"^([a-z]+)  +(\w+(?: \w+)*)  ", run.stdout, re.MULTILINE))
-            assert left_out not in lines
+            assert skipped not in lines
             assert lines["homeless"] == lines["listed"] == "run failed", run.output
 
 
-@pytest.mark.double("a real cluster does not tell its watches")
-def test_a_fleet_signs_in_once(ansible: Ansible, tmp_path: Path) -> None:
+@pytest.mark.double("a real cluster does not expose its requests")
+def test_credential_plugin_runs_once_for_all_topologies(ansible: Ansible, tmp_path: Path) -> None:
     with beams(1) as nodes, kube_api() as api:
         api.add_pod("chat", nodes[0].address)
         plugin = CredentialPlugin(api, tmp_path)
@@ -306,7 +306,7 @@ def test_loops_share_the_watch_of_a_namespace(ansible: Ansible, tmp_path: Path) 
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["Ctrl-C", "SIGTERM"])
-def test_all_loops_end_with_their_results(ansible: Ansible, tmp_path: Path, number: signal.Signals) -> None:
+def test_interrupted_loops_return_their_results(ansible: Ansible, tmp_path: Path, number: signal.Signals) -> None:
     with beams(3) as nodes:
         loop = topology(nodes, duration=LONG)
         file = inventory(tmp_path, chat=loop, pay=loop)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role schedule with the backend awx and the true awx.awx, against a double of AWX's API."""
+"""Tests for the role ``schedule`` with the backend ``awx``, using the real awx.awx and a double of AWX's API."""
 
 from __future__ import annotations
 
@@ -19,22 +19,24 @@ from tests.harness.schedule.awx import ANOTHER, OURS, SECRET, URL, Scheduler
 
 
 @pytest.mark.extended
-def test_from_nothing_to_nothing(schedule: Scheduler, controller: Awx) -> None:
+def test_schedule_is_created_updated_and_removed(schedule: Scheduler, controller: Awx) -> None:
     would = schedule.run("--check").ok()
-    assert "would make the execution environment, credential, project, inventory, job template, schedule" in would.text
+    assert (
+        "would create the execution environment, credential, project, inventory, job template, schedule" in would.text
+    )
     assert controller.made == []
-    _comes_to_be_although_the_beginning_fails(schedule, controller)
-    # Nobody but AWX knows which secret it has
+    _check_creation_after_failed_attempts(schedule, controller)
+    # AWX does not reveal secrets, so a changed secret is not detected
     assert schedule.runs(secrets={"CHAT_COOKIE": ANOTHER}) == []
     assert controller.secrets("selfheal") == {"CHAT_COOKIE": SECRET}
-    _changes_what_is_meant_to_change(schedule, controller)
-    _goes(schedule, controller)
+    _check_update(schedule, controller)
+    _check_removal(schedule, controller)
 
 
-def _comes_to_be_although_the_beginning_fails(schedule: Scheduler, controller: Awx) -> None:
+def _check_creation_after_failed_attempts(schedule: Scheduler, controller: Awx) -> None:
     del controller.repositories[URL]
-    told = ("could not update the project", f"repository '{URL}/' not found", f"{controller.url}/#/jobs")
-    schedule.fails(*told, secrets={"CHAT_COOKIE": ANOTHER})
+    expected = ("could not update the project", f"repository '{URL}/' not found", f"{controller.url}/#/jobs")
+    schedule.fails(*expected, secrets={"CHAT_COOKIE": ANOTHER})
     assert controller.secrets("selfheal") == {"CHAT_COOKIE": ANOTHER}
     assert controller.all("inventories") == []
 
@@ -55,8 +57,8 @@ def _comes_to_be_although_the_beginning_fails(schedule: Scheduler, controller: A
     _check_objects(controller)
 
 
-def _changes_what_is_meant_to_change(schedule: Scheduler, controller: Awx) -> None:
-    # AWX changes no type of a credential that is in use, and keeps the hosts of a source that is removed
+def _check_update(schedule: Scheduler, controller: Awx) -> None:
+    # AWX cannot modify a credential type that is in use, and keeps the hosts of a removed source
     file = schedule.repository / "chat.cluster.yml"
     (schedule.repository / "web.cluster.yml").write_text(file.read_text().replace("chat:", "web:"))
     file.unlink()
@@ -67,7 +69,7 @@ def _changes_what_is_meant_to_change(schedule: Scheduler, controller: Awx) -> No
         "-vvv", interval=900, awx_slices=3, awx_inventories=["web.cluster.yml"], secrets=two, **by_user
     ).ok()
     assert controller.secrets("selfheal") == two
-    assert controller.bereft == []
+    assert controller.lost_credential == []
     assert controller.one("job_templates")["credentials"] == [controller.one("credentials", name="selfheal")["id"]]
     assert controller.one("job_templates")["job_slice_count"] == 3
     assert controller.one("schedules")["rrule"] == "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL=15"
@@ -76,10 +78,10 @@ def _changes_what_is_meant_to_change(schedule: Scheduler, controller: Awx) -> No
     for secret in (ANOTHER, PASSWORD):
         assert secret not in run.output
         assert secret not in json.dumps(run.results)
-    assert controller.tokens == {TOKEN}, "each token that was made for the run is gone"
+    assert controller.tokens == {TOKEN}, "the run's temporary tokens are deleted"
 
 
-def _goes(schedule: Scheduler, controller: Awx) -> None:
+def _check_removal(schedule: Scheduler, controller: Awx) -> None:
     before = json.dumps(schedule.ours())
     would_remove = schedule.runs("--check", state="absent")
     assert json.dumps(schedule.ours()) == before
@@ -91,11 +93,11 @@ def _goes(schedule: Scheduler, controller: Awx) -> None:
     for slices in (1, 3):
         template["job_slice_count"] = slices
         controller.queue("selfheal")
-    # As -e schedule_deadline=300 gives them
+    # As strings, the way -e schedule_deadline=300 passes them
     removed = schedule.runs(state="absent", deadline="300", awx_update_timeout="600")
     assert removed == _REMOVED
     would_remove[1:1] = _REMOVED[1:3]
-    assert list(schedule.ours()) == ["organizations"], "in which there is something of others"
+    assert list(schedule.ours()) == ["organizations"], "the organization stays while it has a team"
     controller.remove("teams", team["id"])
     removed += schedule.runs(state="absent")
     assert removed == would_remove
@@ -118,7 +120,7 @@ _REMOVED = [
 
 
 def _check_objects(controller: Awx) -> None:
-    """Of the first run, each with what AWX needs of it."""
+    """Check that the objects of the first run have the settings that AWX needs."""
     galaxy = controller.one("credentials", name="Ansible Galaxy")["id"]
     assert controller.one("organizations", name="selfheal")["galaxy_credentials"] == [galaxy]
     injected = controller.one("credential_types", id=controller.one("credentials", name="selfheal")["credential_type"])
@@ -146,7 +148,7 @@ def _check_objects(controller: Awx) -> None:
 
 
 @pytest.mark.extended
-def test_what_somebody_else_made_stays_as_it_is(schedule: Scheduler, controller: Awx) -> None:
+def test_objects_not_created_by_the_role_are_left_unchanged(schedule: Scheduler, controller: Awx) -> None:
     default = controller.add("organizations", {"name": "Default", "description": "The default one"})
     schedule.options |= {"schedule_awx_organization": "Default", "schedule_secrets": {}}
     schedule.fails("schedule_awx_organization: Default", "no Galaxy credential")
@@ -160,20 +162,20 @@ def test_what_somebody_else_made_stays_as_it_is(schedule: Scheduler, controller:
     assert json.dumps(controller.all("organizations")) == f"[{before}]"
 
     controller.add("execution_environments", {"name": "selfheal", "image": "theirs"})
-    schedule.fails("already has execution environment of that name that was not made here", "another schedule_name")
+    schedule.fails("not created by this role: execution environment", "another schedule_name")
     assert schedule.runs(state="absent") == []
     assert controller.one("execution_environments")["image"] == "theirs"
 
 
-def test_what_awx_cannot_do_is_refused_with_the_way_out(schedule: Scheduler, controller: Awx) -> None:
+def test_unsupported_options_are_rejected_with_advice(schedule: Scheduler, controller: Awx) -> None:
     schedule.fails("schedule_loop", "systemd", loop=True)
     schedule.fails(
-        "schedule_interval: 30: AWX starts jobs in whole minutes, so take 60 or a multiple of it",
+        "schedule_interval: 30: AWX starts jobs in whole minutes",
         "schedule_awx_inventories: inventories, ../a.cluster.yml: must be a file in the project",
-        "schedule_playbook: AWX runs playbooks of the project",
+        "schedule_playbook: AWX runs playbooks from the project",
         "schedule_awx_image: is required",
         "schedule_awx_project_url: is required",
-        "schedule_secrets: ANSIBLE_VAULT, tower: AWX refuses",
+        "schedule_secrets: ANSIBLE_VAULT, tower: AWX reserves",
         interval=30,
         awx_inventories=["a/b.cluster.yml", "inventories", "../a.cluster.yml"],
         playbook="mine.yml",
@@ -186,27 +188,27 @@ def test_what_awx_cannot_do_is_refused_with_the_way_out(schedule: Scheduler, con
 
 
 @pytest.mark.long
-def test_who_does_not_get_through_to_awx_is_told_why(schedule: Scheduler, controller: Awx) -> None:
-    schedule.fails(f"{controller.url}: AWX lets in neither schedule_awx_token nor", "(HTTP 401)", awx_token="wrong")
+def test_connection_and_login_errors_are_explained(schedule: Scheduler, controller: Awx) -> None:
+    schedule.fails(f"{controller.url}: authentication failed (HTTP 401)", "schedule_awx_token", awx_token="wrong")
     controller.fault = status(404)
-    schedule.fails("is not the address of AWX (HTTP 404)")
+    schedule.fails("no AWX API was found there (HTTP 404)")
     schedule.fails("http://127.0.0.1:9: ", "Connection refused", awx_host="http://127.0.0.1:9", state="absent")
-    schedule.fails("schedule_awx_host: ", "is empty, give the address of AWX", awx_host="")
+    schedule.fails("schedule_awx_host: ", "is empty", "CONTROLLER_HOST", awx_host="")
     controller.fault = status(500)
     schedule.fails("HTTP Error 500")
     assert controller.made == []
 
 
-def test_whoever_has_no_awx_awx_is_told_where_it_is(schedule: Scheduler, tmp_path: Path) -> None:
+def test_missing_awx_collection_error_has_the_install_command(schedule: Scheduler, tmp_path: Path) -> None:
     schedule.ansible = Ansible(tmp_path)
-    schedule.fails("needs the collection awx.awx on the control host", "ansible-galaxy collection install")
+    schedule.fails("needs the collection awx.awx", "ansible-galaxy collection install")
 
 
 @pytest.mark.long
 def test_platform_gateway_with_a_collection_that_takes_aap_token(
     schedule: Scheduler, controller: Awx, tmp_path: Path
 ) -> None:
-    """No package has such a collection, so this is awx.awx with the parameter renamed."""
+    """No published collection has this parameter, so the test renames it in a copy of awx.awx."""
     controller.root = "/api/controller/v2/"
     renamed = tmp_path / "renamed" / "ansible_collections" / "awx" / "awx"
     shutil.copytree(PARTS / "collections" / "ansible_collections" / "awx" / "awx", renamed)

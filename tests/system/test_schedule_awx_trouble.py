@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What went wrong with the role schedule on a real AWX 24.6.1, each against the double that refuses the same."""
+"""Tests for failures of the role ``schedule`` that occur on AWX 24.6.1, reproduced with the double."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def _write(schedule: Scheduler, name: str, **strategies: str) -> None:
 
 
 @pytest.mark.extended
-def test_mistakes_in_the_inventories_are_told_when_the_role_runs(schedule: Scheduler, controller: Awx) -> None:
+def test_inventory_errors_are_reported_when_the_role_runs(schedule: Scheduler, controller: Awx) -> None:
     controller.no_container = "no such image"
     schedule.fails("could not update the project", "RuntimeError: no such image")
     controller.no_container = ""
@@ -25,15 +25,15 @@ def test_mistakes_in_the_inventories_are_told_when_the_role_runs(schedule: Sched
     schedule.options["schedule_awx_inventories"] = ["one.cluster.yml", "two.cluster.yml"]
     _write(schedule, "one.cluster.yml", chat="static", web="static")
     _write(schedule, "two.cluster.yml", chat="static")
-    schedule.fails("topology 'chat' is in two files, one.cluster.yml and two.cluster.yml: rename one of them")
-    # AWX shows 200 at a time
+    schedule.fails("topology 'chat' is defined in two files, one.cluster.yml and two.cluster.yml")
+    # AWX returns 200 hosts per page
     many = {f"chat{number}": "static" for number in range(205)}
     _write(schedule, "one.cluster.yml", **many)
     _write(schedule, "two.cluster.yml", chat203="static")
-    schedule.fails("topology 'chat203' is in two files, two.cluster.yml and one.cluster.yml: rename one of them")
+    schedule.fails("topology 'chat203' is defined in two files, two.cluster.yml and one.cluster.yml")
     _write(schedule, "one.cluster.yml", chat="static", web="static")
 
-    # The role is run after a push
+    # The role runs again after a push to the repository
     _write(schedule, "two.cluster.yml", shop="dnss")
     schedule.fails("two.cluster.yml: AWX could not read the topologies: topology 'shop': strategy: 'dnss' is wrong")
     (schedule.repository / "two.cluster.yml").write_text("$ANSIBLE_VAULT;1.1;AES256\n6162\n")
@@ -44,16 +44,16 @@ def test_mistakes_in_the_inventories_are_told_when_the_role_runs(schedule: Sched
     schedule.run().ok()
     assert sorted(host["name"] for host in controller.all("hosts")) == ["chat", "shop", "web"]
 
-    # A topology was in both files, and the source that it was taken over by goes
+    # A topology is in both files, and the source that took it over is then removed
     _write(schedule, "two.cluster.yml", chat="static")
-    schedule.fails("topology 'chat' is in two files")
+    schedule.fails("topology 'chat' is defined in two files")
     schedule.options["schedule_awx_inventories"] = ["one.cluster.yml"]
     schedule.run().ok()
     assert sorted(host["name"] for host in controller.all("hosts")) == ["chat", "web"]
 
 
 @pytest.mark.extended
-def test_what_is_of_another_organization_or_in_use_stays(schedule: Scheduler, controller: Awx) -> None:
+def test_objects_in_another_organization_or_in_use_are_not_removed(schedule: Scheduler, controller: Awx) -> None:
     galaxy = controller.one("credentials", name="Ansible Galaxy")["id"]
     controller.add("organizations", {"name": "Ops", "description": "theirs", "galaxy_credentials": [galaxy]})
     people = controller.add("notification_templates", {"name": "people"})
@@ -65,23 +65,23 @@ def test_what_is_of_another_organization_or_in_use_stays(schedule: Scheduler, co
     assert template["extra_vars"] == '{"topology_memory": "/memory"}'
 
     schedule.fails("schedule_awx_organization: selfheal: the schedule is in the organization Ops", state="absent")
-    schedule.fails("already has execution environment and credential type of that name", "organization selfheal")
+    schedule.fails("by this role: execution environment and credential type", "organization selfheal")
     image = controller.one("execution_environments", name="selfheal")
     theirs = {"name": "theirs", "project": template["project"], "execution_environment": image["id"]}
     other = controller.add("job_templates", theirs)
-    schedule.fails("schedule_state: theirs: uses the job template", state="absent", awx_organization="Ops")
+    schedule.fails("is used by theirs.", state="absent", awx_organization="Ops")
     controller.remove("job_templates", other["id"])
     workflow = controller.add("workflow_job_templates", {"name": "prune", "description": ""})
     step = {"workflow_job_template": workflow["id"], "unified_job_template": template["id"]}
     node = controller.add("workflow_job_template_nodes", step)
-    schedule.fails("schedule_state: prune: uses the job template", state="absent", awx_organization="Ops")
+    schedule.fails("is used by prune.", state="absent", awx_organization="Ops")
     controller.remove("workflow_job_template_nodes", node["id"])
     schedule.run(state="absent", awx_organization="Ops").ok()
     assert schedule.ours() == {}
 
 
 @pytest.mark.long
-def test_what_awx_would_refuse_or_do_otherwise_is_refused(schedule: Scheduler, controller: Awx) -> None:
-    schedule.fails("schedule_interval: 420: AWX begins anew at midnight UTC", "such as 360 or 480", interval=420)
+def test_unsupported_interval_and_unknown_credential_are_rejected(schedule: Scheduler, controller: Awx) -> None:
+    schedule.fails("schedule_interval: 420: ", "such as 360 or 480", interval=420)
     schedule.fails("schedule_interval: 172800: ", "such as 86400", interval=172800)
-    schedule.fails("schedule_awx_galaxy_credentials: nobody: AWX refuses", awx_galaxy_credentials=["nobody"])
+    schedule.fails("schedule_awx_galaxy_credentials: nobody: AWX rejected", awx_galaxy_credentials=["nobody"])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role schedule under a systemd that runs: what its units do, not what they say."""
+"""Tests for the behaviour of the role ``schedule``'s units under a running systemd."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ from tests.harness.waiting import wait_until
 
 UNIT = "selfheal.service"
 CREDENTIAL = f"/run/credentials/{UNIT}/CHAT_COOKIE"
-OWN = "/etc/selfheal/selfheal"
-PATIENCE = 120
+CONFIG_DIR = "/etc/selfheal/selfheal"
+TIMEOUT = 120
 LONG = 600
-"""Seconds that no test waits for."""
+"""A number of seconds that no test waits for."""
 pytestmark = [pytest.mark.booted, pytest.mark.timeout(1800)]
 
 
@@ -48,7 +48,7 @@ def schedule(host: Booted) -> Iterator[Role]:
         schedule_secrets={"CHAT_COOKIE": COOKIE},
     )
     yield made
-    if host.exists(OWN):
+    if host.exists(CONFIG_DIR):
         made.apply(schedule_state="absent").ok()
 
 
@@ -58,23 +58,23 @@ def nodes() -> Iterator[list[Beam]]:
         yield made
 
 
-def shown(host: Booted, unit: str = UNIT) -> dict[str, str]:
+def unit_properties(host: Booted, unit: str = UNIT) -> dict[str, str]:
     return dict(line.split("=", 1) for line in host.ok("systemctl", "show", unit).splitlines())
 
 
 def journal(host: Booted, *arguments: str) -> list[dict[str, Any]]:
-    """What was said since this machine was installed."""
+    """Return the journal entries since the machine was installed."""
     lines = host.ok("journalctl", "--quiet", "--no-pager", "--all", "--output=json", *arguments).splitlines()
     return [json.loads(line) for line in lines]
 
 
-def said(host: Booted) -> str:
-    """By the runs, and of them."""
+def service_log(host: Booted) -> str:
+    """Return the service's log, including systemd's messages about it."""
     return host.ok("journalctl", "--quiet", "--no-pager", f"--unit={UNIT}")
 
 
 def runs(host: Booted) -> list[tuple[int, int]]:
-    """When each run that said something said so first and last, in order."""
+    """Return the times of the first and last log entry of each run, in order."""
     times: dict[str, list[int]] = {}
     for line in journal(host, f"_SYSTEMD_UNIT={UNIT}"):
         times.setdefault(line["_SYSTEMD_INVOCATION_ID"], []).append(int(line["__REALTIME_TIMESTAMP"]))
@@ -83,29 +83,29 @@ def runs(host: Booted) -> list[tuple[int, int]]:
 
 def wait(host: Booted, condition: Callable[[], bool], what: str) -> None:
     try:
-        wait_until(condition, PATIENCE, what)
+        wait_until(condition, TIMEOUT, what)
     except AssertionError as error:
-        raise AssertionError(f"{error}: {shown(host)['ActiveState']}: {said(host)[-5000:]}") from None
+        raise AssertionError(f"{error}: {unit_properties(host)['ActiveState']}: {service_log(host)[-5000:]}") from None
 
 
-def heals(host: Booted, nodes: list[Beam]) -> None:
+def assert_heals(host: Booted, nodes: list[Beam]) -> None:
     """Break the mesh, and wait until it is whole."""
     for node in nodes:
         node.forget()
     nodes[0].eval("global:disconnect()")
-    wait_until(lambda: bool(nodes[0].downs()), PATIENCE, "the mesh to break")
+    wait_until(lambda: bool(nodes[0].downs()), TIMEOUT, "the mesh to break")
     wait(host, lambda: is_whole(nodes), "a whole mesh")
 
 
-def is_gone(host: Booted) -> None:
+def assert_removed(host: Booted) -> None:
     listed = host.ok("systemctl", "list-units", "--all", "--plain", "--no-legend", "selfheal.*")
     found = host.ok("find", "/etc", "/run", "/var/lib", "-name", "selfheal*", "-not", "-path", "/run/host/*")
     assert (listed, found) == ("", "")
 
 
-def nobody_else_knows(host: Booted, cookie: str = COOKIE) -> None:
-    """Neither who may look at the system, nor who reads the journal."""
-    for path in (f"{OWN}/CHAT_COOKIE.secret", f"{OWN}/app.cluster.yml", CREDENTIAL):
+def assert_secret_is_private(host: Booted, cookie: str = COOKIE) -> None:
+    """Check that an unprivileged user cannot read the secret, and that it is not in the journal or the unit."""
+    for path in (f"{CONFIG_DIR}/CHAT_COOKIE.secret", f"{CONFIG_DIR}/app.cluster.yml", CREDENTIAL):
         denied = host.run(*AS_NOBODY, "cat", path)
         assert denied.returncode != 0, path
         assert "Permission denied" in denied.stdout, denied.stdout
@@ -116,49 +116,47 @@ def nobody_else_knows(host: Booted, cookie: str = COOKIE) -> None:
 def test_a_timer_heals_every_few_seconds(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
     schedule.inventory(chat=of_nodes(nodes))
     assert changed(schedule.apply("--check", "--diff", schedule_interval=0.5)) > 0
-    is_gone(host)
+    assert_removed(host)
     assert changed(schedule.apply(schedule_interval=0.5)) > 0
     wait(host, lambda: is_whole(nodes), "a whole mesh")
     assert changed(schedule.apply(schedule_interval=0.5)) == 0
     assert changed(schedule.apply("--check", schedule_interval=0.5)) == 0
-    heals(host, nodes)
+    assert_heals(host, nodes)
     wait(host, lambda: len(runs(host)) > 3, "some runs")
     times = runs(host)
     assert all(before[1] <= after[0] for before, after in zip(times, times[1:])), times
-    assert "connected 2" in said(host)
+    assert "connected 2" in service_log(host)
     wait(host, lambda: host.exists(CREDENTIAL), "a run")
     assert "selfheal.timer" in host.ok("systemctl", "list-timers", "selfheal.timer")
 
     host.reboot()
-    heals(host, nodes)
+    assert_heals(host, nodes)
 
     host.ok("systemctl", "stop", "selfheal.timer", UNIT)
-    assert shown(host)["ActiveState"] == "inactive", said(host)
-    assert changed(schedule.apply(schedule_interval=0.5)) == 1, "more than being started"
-    heals(host, nodes)
+    assert unit_properties(host)["ActiveState"] == "inactive", service_log(host)
+    assert changed(schedule.apply(schedule_interval=0.5)) == 1, "only the start is a change"
+    assert_heals(host, nodes)
     assert changed(schedule.apply(schedule_state="absent")) > 0
-    is_gone(host)
+    assert_removed(host)
     assert changed(schedule.apply(schedule_state="absent")) == 0
 
 
-def test_what_an_interrupted_run_of_the_role_has_written_counts_after_the_next(
-    schedule: Role, host: Booted, nodes: list[Beam]
-) -> None:
+def test_next_role_run_activates_what_an_interrupted_run_wrote(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
     schedule.inventory(chat=of_nodes(nodes[:1]))
     schedule.apply(schedule_interval=LONG).ok()
-    # Writes all and starts nothing
+    # Write everything but start nothing, like an interrupted run
     written = {"schedule_systemd_start": False}
     schedule.inventory(chat=of_nodes(nodes))
     schedule.apply(schedule_interval=0.5, **written).ok()
-    assert changed(schedule.apply(schedule_interval=0.5)) == 1, "more than the restart"
+    assert changed(schedule.apply(schedule_interval=0.5)) == 1, "only the restart is a change"
     wait(host, lambda: is_whole(nodes), "a whole mesh")
 
     loop = {"schedule_loop": True, "schedule_interval": 0.5}
     wrong = {"schedule_secrets": {"CHAT_COOKIE": "another-cookie"}}
     schedule.apply(**loop, **wrong).ok()
     schedule.apply(**loop, **written).ok()
-    assert changed(schedule.apply(**loop)) == 1, "more than the restart"
-    heals(host, nodes)
+    assert changed(schedule.apply(**loop)) == 1, "only the restart is a change"
+    assert_heals(host, nodes)
     assert changed(schedule.apply(**loop)) == 0
 
 
@@ -166,14 +164,14 @@ def test_a_run_that_fails_or_hangs_is_followed_by_another(schedule: Role, host: 
     chat = {**of_nodes(nodes), "strategy": "erlang_hosts", "config": {"file": "/nowhere", "node_basename": BASENAME}}
     schedule.inventory(chat=chat)
     schedule.apply(schedule_interval=1).ok()
-    wait(host, lambda: shown(host)["Result"] == "exit-code", "a failed run")
+    wait(host, lambda: unit_properties(host)["Result"] == "exit-code", "a failed run")
     assert host.run("systemctl", "is-failed", UNIT).stdout.strip() == "failed"
     schedule.inventory(chat=of_nodes(nodes))
     schedule.apply(schedule_interval=1, schedule_deadline=1).ok()
-    wait(host, lambda: shown(host)["Result"] == "timeout", "a run that is ended")
+    wait(host, lambda: unit_properties(host)["Result"] == "timeout", "a run to time out")
     schedule.apply(schedule_interval=1).ok()
     wait(host, lambda: is_whole(nodes), "a whole mesh")
-    wait(host, lambda: shown(host)["Result"] == "success", "a run that succeeds")
+    wait(host, lambda: unit_properties(host)["Result"] == "success", "a run that succeeds")
 
 
 def test_a_loop_heals_at_once_until_it_is_stopped(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
@@ -181,28 +179,28 @@ def test_a_loop_heals_at_once_until_it_is_stopped(schedule: Role, host: Booted, 
     loop = {"schedule_loop": True, "schedule_interval": 0.5}
     assert changed(schedule.apply(**loop)) > 0
     wait(host, lambda: is_whole(nodes), "a whole mesh")
-    process = shown(host)["MainPID"]
+    process = unit_properties(host)["MainPID"]
     assert changed(schedule.apply(**loop)) == 0
-    assert shown(host)["MainPID"] == process
-    heals(host, nodes)
-    wait(host, lambda: f"joined {nodes[1].name}" in said(host), "the events")
-    nobody_else_knows(host)
+    assert unit_properties(host)["MainPID"] == process
+    assert_heals(host, nodes)
+    wait(host, lambda: f"joined {nodes[1].name}" in service_log(host), "the events")
+    assert_secret_is_private(host)
     assert COOKIE not in host.ok("sh", "-c", f"cat /proc/{process}/environ /proc/{process}/cmdline | tr '\\0' '\\n'")
-    assert shown(host)["MainPID"] == process, "it is the same one that healed"
+    assert unit_properties(host)["MainPID"] == process, "the same process healed the cluster"
 
     host.ok("systemctl", "kill", "--signal=KILL", UNIT)
-    wait(host, lambda: shown(host)["MainPID"] not in (process, "0"), "another one in its place")
-    heals(host, nodes)
+    wait(host, lambda: unit_properties(host)["MainPID"] not in (process, "0"), "another one in its place")
+    assert_heals(host, nodes)
     host.reboot()
-    heals(host, nodes)
+    assert_heals(host, nodes)
 
     host.ok("systemctl", "stop", UNIT)
-    ended = shown(host)
-    assert (ended["ActiveState"], ended["Result"]) == ("inactive", "success"), said(host)
-    assert "Traceback" not in said(host)
-    wait_until(lambda: not any(node.names("nodes(hidden)") for node in nodes), PATIENCE, "the module to end")
+    ended = unit_properties(host)
+    assert (ended["ActiveState"], ended["Result"]) == ("inactive", "success"), service_log(host)
+    assert "Traceback" not in service_log(host)
+    wait_until(lambda: not any(node.names("nodes(hidden)") for node in nodes), TIMEOUT, "the module to end")
     assert changed(schedule.apply(schedule_state="absent")) > 0
-    is_gone(host)
+    assert_removed(host)
     assert changed(schedule.apply(schedule_state="absent")) == 0
 
 
@@ -218,27 +216,33 @@ def test_a_loop_that_watches_follows_the_source_and_a_new_secret(schedule: Role,
             "selector": "app=chat",
         }
         schedule.inventory(chat={**of_nodes(nodes), "strategy": "kubernetes", "config": of_api})
-        kubeconfig = alone(Path(api.kubeconfig(tmp_path / "config")))
+        kubeconfig = self_contained(Path(api.kubeconfig(tmp_path / "config")))
         wrong = {"CHAT_COOKIE": "another-cookie", "CHAT_KUBECONFIG": kubeconfig}
         schedule.apply(**loop, schedule_secrets=wrong).ok()
         wait(host, lambda: api.watches == 1, "the watch")
         assert not any(node.peers() for node in nodes)
         secrets = {"CHAT_COOKIE": COOKIE, "CHAT_KUBECONFIG": kubeconfig}
-        assert changed(schedule.apply(**loop, schedule_secrets=secrets)) == 2, "more than the secret and the restart"
+        assert changed(schedule.apply(**loop, schedule_secrets=secrets)) == 2, (
+            "only the secret and the restart are changes"
+        )
         wait(host, lambda: is_whole(nodes[:3]), "a whole mesh")
         api.set_slice("chat-1", first)
         wait(host, lambda: is_whole(nodes), "the newcomer")
-        wait(host, lambda: f"joined {nodes[3].name}" in said(host), "the event")
-        nobody_else_knows(host)
-        nobody_else_knows(host, api.token)
+        wait(host, lambda: f"joined {nodes[3].name}" in service_log(host), "the event")
+        assert_secret_is_private(host)
+        assert_secret_is_private(host, api.token)
         schedule.apply(schedule_secrets=secrets, schedule_interval=LONG).ok()
-        wait(host, lambda: shown(host)["Type"] == "oneshot" and api.watches == 0, "the loop to give way to a timer")
-        wait(host, lambda: shown(host)["ActiveState"] == "inactive", "the timer's run to end")
-        assert shown(host)["Result"] == "success", said(host)
+        wait(
+            host,
+            lambda: unit_properties(host)["Type"] == "oneshot" and api.watches == 0,
+            "the loop to give way to a timer",
+        )
+        wait(host, lambda: unit_properties(host)["ActiveState"] == "inactive", "the timer's run to end")
+        assert unit_properties(host)["Result"] == "success", service_log(host)
 
 
-def alone(kubeconfig: Path) -> str:
-    """What it says, with what is in the files that it names."""
+def self_contained(kubeconfig: Path) -> str:
+    """Return the kubeconfig's text with its CA certificate inlined."""
     content = yaml.safe_load(kubeconfig.read_text())
     cluster = content["clusters"][0]["cluster"]
     authority = Path(cluster.pop("certificate-authority")).read_bytes()

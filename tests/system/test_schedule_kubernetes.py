@@ -1,9 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The objects that the role schedule makes in Kubernetes, through the API and as files, and takes away again.
+"""Tests for the Kubernetes objects that the role ``schedule`` applies, renders and removes.
 
-The API is the double, or that of the real cluster which TEST_KUBECONFIG names."""
+They use the API double, or the real cluster in TEST_KUBECONFIG.
+"""
 
 from __future__ import annotations
 
@@ -71,15 +72,17 @@ def chat_in(control: Control | RealControl, namespace: str) -> dict[str, Any]:
     return {"chat": {**CHAT, "config": {"namespace": control.real(namespace), "node_basename": "chat"}}}
 
 
-def ran(schedule: Schedule, api: KubeApi, control: Control | RealControl, *arguments: str, **options: Any) -> list[str]:
-    """What a run that shows all that it can show has written."""
+def writes_of_run(
+    schedule: Schedule, api: KubeApi, control: Control | RealControl, *arguments: str, **options: Any
+) -> list[str]:
+    """Run the role verbosely, check that it shows no secret, and return its API writes."""
     control.forget_writes()
     run = schedule.run("-v", *arguments, **options).ok()
     for hidden in filter(None, (SECRET, BASE64, api.token)):
         assert hidden not in run.output
     writes = control.writes
-    in_vain = "--check" in arguments
-    assert ("changed=0" in run.output) == (not writes and not in_vain), run.output
+    check_mode = "--check" in arguments
+    assert ("changed=0" in run.output) == (not writes and not check_mode), run.output
     return list(writes)
 
 
@@ -93,50 +96,54 @@ def deleted(*objects: str) -> list[str]:
 
 @pytest.mark.extended
 @pytest.mark.timeout(1800)
-def test_there_changed_and_away_again(schedule: Schedule, api: KubeApi, control: Control | RealControl) -> None:
+def test_objects_are_created_updated_and_removed(
+    schedule: Schedule, api: KubeApi, control: Control | RealControl
+) -> None:
     schedule.topologies(chat_in(control, "prod"))
-    assert ran(schedule, api, control, "--check", "--diff") == []
+    assert writes_of_run(schedule, api, control, "--check", "--diff") == []
     assert control.objects == {}
-    assert ran(schedule, api, control) == control.as_seen(applied(SECRET_OBJECT, *OTHERS))
+    assert writes_of_run(schedule, api, control) == control.as_seen(applied(SECRET_OBJECT, *OTHERS))
     assert control.objects["Secret", NAMESPACE, NAME]["data"] == {"CHAT_COOKIE": BASE64}
-    assert ran(schedule, api, control) == []
+    assert writes_of_run(schedule, api, control) == []
 
-    # Of the text alone, and by somebody who thought that it could wait.
+    # Change only a comment in the inventory, and edit the CronJob by hand.
     before = json.loads(dump(control.objects))
     schedule.inventory.write_text(
         schedule.inventory.read_text() + "# {{ no template }} 'of' \"ours\": \N{LINK SYMBOL}\n"
     )
     control.edit("CronJob", NAMESPACE, NAME, ("spec", "concurrencyPolicy"), "Allow")
-    assert ran(schedule, api, control, "--diff") == control.as_seen(
+    assert writes_of_run(schedule, api, control, "--diff") == control.as_seen(
         applied("ConfigMap ops selfheal", "CronJob ops selfheal")
     )
     after = json.loads(dump(control.objects))
     (encoded,) = after["ConfigMap ops selfheal"].pop("binaryData").values()
     assert base64.b64decode(encoded).decode() == schedule.inventory.read_text()
     del before["ConfigMap ops selfheal"]["data"]
-    assert checksum_taken_from(before) != checksum_taken_from(after)
+    assert pop_checksum(before) != pop_checksum(after)
     assert before == after
 
-    # Another kind, another namespace, no secret any more: nothing of before stays.
+    # Change the workload kind and the namespace, and drop the secret. No old object may remain.
     schedule.topologies(chat_in(control, "other"))
     moved = [
         *deleted(SECRET_OBJECT, "CronJob ops selfheal", "RoleBinding prod ops:selfheal", "Role prod ops:selfheal"),
         *applied("ServiceAccount ops selfheal", "Role other ops:selfheal", "RoleBinding other ops:selfheal"),
         *applied("ConfigMap ops selfheal", "Deployment ops selfheal"),
     ]
-    assert ran(schedule, api, control, loop=True, secrets={}) == control.as_seen(moved)
-    # A secret that is another restarts the Deployment.
-    assert ran(schedule, api, control, loop=True) == control.as_seen(applied(SECRET_OBJECT, "Deployment ops selfheal"))
+    assert writes_of_run(schedule, api, control, loop=True, secrets={}) == control.as_seen(moved)
+    # A changed secret restarts the Deployment.
+    assert writes_of_run(schedule, api, control, loop=True) == control.as_seen(
+        applied(SECRET_OBJECT, "Deployment ops selfheal")
+    )
 
     there = dump(control.objects)
-    assert ran(schedule, api, control, "--check", state="absent", inventories=[]) == []
+    assert writes_of_run(schedule, api, control, "--check", state="absent", inventories=[]) == []
     assert dump(control.objects) == there
-    ran(schedule, api, control, state="absent", inventories=[])
+    writes_of_run(schedule, api, control, state="absent", inventories=[])
     assert control.objects == {}, dump(control.objects)
-    assert ran(schedule, api, control, state="absent", inventories=[]) == []
+    assert writes_of_run(schedule, api, control, state="absent", inventories=[]) == []
 
 
-def checksum_taken_from(objects: dict[str, Any]) -> str:
+def pop_checksum(objects: dict[str, Any]) -> str:
     for body in objects.values():
         del body["metadata"]["resourceVersion"]
     template = objects["CronJob ops selfheal"]["spec"]["jobTemplate"]["spec"]["template"]
@@ -146,7 +153,7 @@ def checksum_taken_from(objects: dict[str, Any]) -> str:
 
 LABELS = {"app.kubernetes.io/name": "chat", "app.kubernetes.io/instance": "chat"}
 POD = {"metadata": {"labels": LABELS}, "spec": {"restartPolicy": "Never", "containers": [{"name": "c", "image": "i"}]}}
-SOMEBODYS: dict[str, dict[str, Any]] = {
+FOREIGN_OBJECTS: dict[str, dict[str, Any]] = {
     "ServiceAccount": {"apiVersion": "v1"},
     "ConfigMap": {"apiVersion": "v1"},
     "Secret": {"apiVersion": "v1"},
@@ -166,25 +173,25 @@ SOMEBODYS: dict[str, dict[str, Any]] = {
 
 @pytest.mark.extended
 @pytest.mark.timeout(1800)
-def test_what_somebody_else_has_made_is_left_alone(
+def test_objects_not_created_by_the_role_are_left_unchanged(
     schedule: Schedule, api: KubeApi, control: Control | RealControl
 ) -> None:
-    for name, kind in [(kind.lower(), kind) for kind in SOMEBODYS] + [("chat", kind) for kind in SOMEBODYS]:
+    for name, kind in [(kind.lower(), kind) for kind in FOREIGN_OBJECTS] + [("chat", kind) for kind in FOREIGN_OBJECTS]:
         metadata = {"name": name, "namespace": NAMESPACE, "labels": LABELS}
-        control.put({"kind": kind, "metadata": metadata, **SOMEBODYS[kind]})
+        control.put({"kind": kind, "metadata": metadata, **FOREIGN_OBJECTS[kind]})
     control.forget_writes()
     there = dump(control.objects)
-    cases = {kind.lower(): {"name": kind.lower(), "loop": kind == "Deployment"} for kind in SOMEBODYS}
+    cases = {kind.lower(): {"name": kind.lower(), "loop": kind == "Deployment"} for kind in FOREIGN_OBJECTS}
     run = schedule.run_each({**cases, "absent": {"name": "chat", "state": "absent"}})
-    for kind in SOMEBODYS:
+    for kind in FOREIGN_OBJECTS:
         name = kind.lower()
-        problem = f"schedule_name: there is {kind} {name} in namespace {control.real(NAMESPACE)} already, which this"
-        assert said(name, problem, name, run)
+        problem = f"schedule_name: {kind} {name} already exists in namespace {control.real(NAMESPACE)}"
+        assert reported(name, problem, name, run)
     assert re.search(r"absent +: ok=\d+ +changed=0 +unreachable=0 +failed=0", run.output), run.output
     assert control.writes == []
     assert dump(control.objects) == there
 
-    # What the schedule does not need is not in its way
+    # An object of a kind that the schedule does not need is no conflict
     schedule.topologies(chat_in(control, "prod"))
     schedule.run(name="secret", secrets={}).ok()
     schedule.run(name="secret", state="absent").ok()
@@ -192,7 +199,7 @@ def test_what_somebody_else_has_made_is_left_alone(
 
 
 @pytest.mark.long
-def test_an_api_that_refuses_is_told(schedule: Schedule, api: KubeApi, control: Control | RealControl) -> None:
+def test_api_error_is_reported(schedule: Schedule, api: KubeApi, control: Control | RealControl) -> None:
     run = schedule.run(kubernetes_namespace="not-there")
     assert run.code != 0
     assert 'namespaces \\"not-there\\" not found' in run.text
@@ -228,9 +235,9 @@ def test_the_manifests_fit_the_schema_and_the_restricted_standard(schedule: Sche
                 kubernetes_validate.validate(body, version, strict=True)
             assert body["metadata"]["labels"]["app.kubernetes.io/instance"] == NAME
         pods[name] = pod_of(manifests[workload, NAMESPACE])
-        assert unrestricted(pods[name]) == []
+        assert violations(pods[name]) == []
         assert pods[name]["containers"][0]["image"] == IMAGE
-        *_witness, rule = sorted(manifests["Role", "prod"]["rules"], key=lambda one: one["apiGroups"])
+        *_cross_check_rules, rule = sorted(manifests["Role", "prod"]["rules"], key=lambda one: one["apiGroups"])
         assert (rule if name == "more" else rule["verbs"]) == {
             "job": ["list"],
             "loop": ["list", "watch"],
@@ -254,8 +261,8 @@ def pod_of(workload: dict[str, Any]) -> dict[str, Any]:
     return pod
 
 
-def unrestricted(pod: dict[str, Any]) -> list[str]:
-    """What the Pod Security Standard "restricted" has against it.
+def violations(pod: dict[str, Any]) -> list[str]:
+    """Return the pod's violations of the Pod Security Standard "restricted".
 
     https://kubernetes.io/docs/concepts/security/pod-security-standards/#restricted
     """
@@ -274,7 +281,7 @@ def unrestricted(pod: dict[str, Any]) -> list[str]:
 
 
 @pytest.mark.long
-def test_files_for_gitops(schedule: Schedule) -> None:
+def test_manifests_are_rendered_updated_and_removed_as_files(schedule: Schedule) -> None:
     schedule.directory.mkdir()
     own = schedule.directory / "kustomization.yml"
     own.write_text("resources: []\n")
@@ -324,31 +331,31 @@ def manifests_of(schedule: Schedule) -> dict[tuple[str, str], dict[str, Any]]:
 
 
 WRONG: dict[str, dict[str, Any]] = {
-    'schedule_kubernetes_namespace: "No_Name" is not a name of a namespace': {"kubernetes_namespace": "No_Name"},
+    'schedule_kubernetes_namespace: "No_Name" is not a valid namespace name': {"kubernetes_namespace": "No_Name"},
     "schedule_kubernetes_image: is required": {"kubernetes_image": ""},
     "schedule_interval: 90 s: a CronJob starts runs only at whole minutes": {"interval": 90},
-    "schedule_loop_duration: 599: Kubernetes puts off the next start": {"loop": True, "loop_duration": 599},
+    "schedule_loop_duration: 599: Kubernetes delays": {"loop": True, "loop_duration": 599},
     "schedule_kubernetes_roles: prod: is not a list of rules": {"kubernetes_roles": {"prod": []}},
     "app.cluster.yml: topology 'chat': config.namespace: is a template": {},
 }
 
 
-def test_what_is_wrong_is_said(schedule: Schedule) -> None:
+def test_invalid_options_are_reported(schedule: Schedule) -> None:
     schedule.topologies({"chat": {**CHAT, "config": {"namespace": "{{ 'pr' + 'od' }}"}}})
     output = {"kubernetes_output": str(schedule.directory)}
     run = schedule.run_each({f"h{index}": {**output, **options} for index, options in enumerate(WRONG.values())})
     for index, problem in enumerate(WRONG):
-        assert said(NAME, problem, f"h{index}", run)
+        assert reported(NAME, problem, f"h{index}", run)
     assert "Traceback" not in run.output
     assert SECRET not in run.output
     assert not schedule.directory.exists()
 
 
-def said(schedule: str, problem: str, host: str, run: Run) -> bool:
-    """:raises AssertionError: it said something else."""
+def reported(schedule: str, problem: str, host: str, run: Run) -> bool:
+    """Assert that the role reported the problem on this host, and return True."""
     results = [line["result"] for line in run.results if line["host"] == host]
-    told = [one.get("msg") for result in results for one in (result, *result.get("results", ()))]
-    messages = [" ".join(str(message).split()) for message in told]
+    texts = [one.get("msg") for result in results for one in (result, *result.get("results", ()))]
+    messages = [" ".join(str(message).split()) for message in texts]
     assert any(f"schedule '{schedule}': {problem}" in message for message in messages), json.dumps(messages, indent=1)
     return True
 

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the role schedule has Kubernetes run, run: its command as its user, with its files, on real nodes.
+"""Tests that run the pod from the role ``schedule`` with its own command, user and files, on real nodes.
 
-The API double takes the part of the API server, with the rights of the Role that was rendered and no more.
+The API double acts as the API server, and grants only the permissions of the rendered Role.
 """
 
 from __future__ import annotations
@@ -22,16 +22,14 @@ from tests.harness.kubernetes.kubelet import on_loopback
 from tests.harness.kubernetes.pod import container
 from tests.harness.schedule.kubernetes import NAMESPACE, Schedule
 
-pytestmark = pytest.mark.double(
-    "its pods are nodes on the loopback, which a real cluster takes for no endpoint's address"
-)
+pytestmark = pytest.mark.double("the pods have loopback addresses, which a real cluster rejects in endpoints")
 
 LOOKUPS = ("endpoint_slices", "endpoints", "pods")
 
 
 @pytest.fixture
 def ansible(tmp_path_factory: pytest.TempPathFactory) -> Ansible:
-    # With a short name: a socket that Ansible makes in it must not have a longer one than sockets may.
+    # Use a short name, because Ansible creates a socket in it and socket paths are limited in length.
     return Ansible(tmp_path_factory.mktemp("home"))
 
 
@@ -54,7 +52,7 @@ def topology(api: KubeDouble, node: Beam, **config: Any) -> dict[str, Any]:
 
 
 def output_of_a_job(schedule: Schedule, api: KubeDouble, directory: Path) -> str:
-    """Of one that may do what its Role says and no more, and that has succeeded."""
+    """Run the CronJob's pod with only its Role's permissions, and return the output of the successful run."""
     manifests = schedule.rendered()
     pod = manifests["CronJob", NAMESPACE]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     api.restrict(manifests["Role", api.namespace]["rules"])
@@ -65,18 +63,18 @@ def output_of_a_job(schedule: Schedule, api: KubeDouble, directory: Path) -> str
 def ansible_config_in(
     pod: dict[str, Any], mounted: dict[tuple[str, str], Any], api: KubeDouble, directory: Path
 ) -> str:
-    """What the pod's Ansible has set otherwise than by default, and from where."""
+    """Return the non-default Ansible settings inside the pod, with their origins."""
     (main,) = pod["containers"]
-    asking = {**pod, "containers": [{**main, "command": ["ansible-config", "dump", "--only-changed"]}]}
-    with container(asking, mounted, api, NAMESPACE, directory) as running:
+    config_pod = {**pod, "containers": [{**main, "command": ["ansible-config", "dump", "--only-changed"]}]}
+    with container(config_pod, mounted, api, NAMESPACE, directory) as running:
         return running.ends(120)
 
 
 @pytest.mark.long
-def test_a_job_heals(ansible: Ansible, tmp_path: Path) -> None:
+def test_cronjob_pod_heals_the_cluster(ansible: Ansible, tmp_path: Path) -> None:
     with beams(3) as nodes, pods(nodes) as api:
         schedule = Schedule(ansible, secrets={"APP_COOKIE": COOKIE})
-        # Each lookup in a run: the Role has to be right for all of them at once.
+        # Use every lookup in one run, so that the Role must cover all of them.
         schedule.topologies({lookup: topology(api, nodes[0], lookup=lookup) for lookup in LOOKUPS})
         output = output_of_a_job(schedule, api, tmp_path / "pod")
         assert is_whole(nodes), output
@@ -91,7 +89,7 @@ def test_a_job_heals(ansible: Ansible, tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_a_deployment_goes_on_healing_and_stops_when_told(ansible: Ansible, tmp_path: Path) -> None:
+def test_deployment_pod_keeps_healing_until_it_is_stopped(ansible: Ansible, tmp_path: Path) -> None:
     with beams(3) as nodes, pods(nodes) as api:
         schedule = Schedule(
             ansible, secrets={"APP_COOKIE": COOKIE}, loop=True, watch=True, interval=30, kubernetes_user=54321

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the account of a deployed schedule may do, by the word of the API server."""
+"""A test of the permissions that the API server grants to a deployed schedule's service account."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ LOOKUPS = ("endpoint_slices", "endpoints", "pods")
 
 
 @pytest.mark.extended
-def test_it_may_do_what_its_topologies_need_and_no_more(ansible: Ansible) -> None:
+def test_service_account_has_only_the_permissions_that_its_topologies_need(ansible: Ansible) -> None:
     with any_control(NAMESPACE, "prod", "other") as (api, control):
 
         def topology(lookup: str, namespace: str = "prod", **config: Any) -> dict[str, Any]:

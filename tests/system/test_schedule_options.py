@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role schedule refuses what cannot work, and says what would."""
+"""Tests that the role ``schedule`` rejects invalid options and says how to fix them."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.timeout(1800)
 
 
 def refusals(schedule: Scheduler, cases: list[dict[str, Any]]) -> tuple[list[str], Run]:
-    """What the role says to each case, all of them in one play: `-` if it takes it."""
+    """Run all cases in one play, and return the role's error for each, or ``-`` if it accepts the case."""
     good = {
         "schedule_ansible_playbook": ANSIBLE_PLAYBOOK,
         "schedule_collections_path": schedule.ansible.environment["ANSIBLE_COLLECTIONS_PATH"],
@@ -38,17 +38,19 @@ def refusals(schedule: Scheduler, cases: list[dict[str, Any]]) -> tuple[list[str
         tasks.append(
             {
                 "block": [{"ansible.builtin.include_role": {"name": ROLE}, "vars": options}],
-                "rescue": [{"name": f"said {number}", "ansible.builtin.debug": {"msg": message}}],
+                "rescue": [{"name": f"error {number}", "ansible.builtin.debug": {"msg": message}}],
             }
         )
     run = schedule.ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}], "-vvv")
-    said = {line["task"]: " ".join(line["result"]["msg"]) for line in run.results if line["task"].startswith("said ")}
-    return [said.get(f"said {number}", "-") for number in range(len(cases))], run
+    errors = {
+        line["task"]: " ".join(line["result"]["msg"]) for line in run.results if line["task"].startswith("error ")
+    }
+    return [errors.get(f"error {number}", "-") for number in range(len(cases))], run
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("tried", BACKENDS)
-def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) -> None:
+def test_invalid_option_is_rejected_before_anything_is_written(tmp_path: Path, backend_under_test: str) -> None:
     other = tmp_path / "other"
     other.mkdir()
     twin = other / "app.cluster.yml"
@@ -56,42 +58,44 @@ def test_each_is_refused_before_anything_is_written(tmp_path: Path, tried: str) 
     plain = tmp_path / "hosts.yml"
     plain.write_text("{}")
     cases: list[tuple[str, dict[str, Any], str]] = [
-        ("systemd", {"schedule_name": "Self Heal"}, "schedule_name: is not of 1 to 52 lower-case letters"),
+        ("systemd", {"schedule_name": "Self Heal"}, "schedule_name: must be 1 to 52 lower-case letters"),
         ("systemd", {"schedule_inventories": []}, "schedule_inventories: is empty"),
-        ("cron", {"schedule_inventories": [str(tmp_path / "no.cluster.yml")]}, "there is no such file"),
-        ("cron", {"schedule_inventories": [str(plain)]}, "its name does not end in cluster.yml"),
+        ("cron", {"schedule_inventories": [str(tmp_path / "no.cluster.yml")]}, "no such file"),
+        ("cron", {"schedule_inventories": [str(plain)]}, "must end in cluster.yml"),
         (
             "systemd",
             {"schedule_inventories": [str(twin), str(tmp_path / "app.cluster.yml")]},
-            "another one has the same name",
+            "another inventory has the same name",
         ),
-        ("systemd", {"schedule_interval": 0}, "schedule_interval: 0 is not more than 0"),
+        ("systemd", {"schedule_interval": 0}, "schedule_interval: must be more than 0"),
         ("systemd", {"schedule_deadline": -1}, "schedule_deadline: -1 is less than 0"),
-        ("systemd", {"schedule_watch": True}, "schedule_watch: only a process that stays can watch"),
-        ("systemd", {"schedule_watch": "maybe"}, "schedule_watch: maybe is none of auto, true and false"),
+        ("systemd", {"schedule_watch": True}, "schedule_watch: only a loop can watch"),
+        ("systemd", {"schedule_watch": "maybe"}, "schedule_watch: maybe is not auto, true or false"),
         *(
             (one, {"schedule_intervall": 5, "schedule_interval": "soon"}, "'soon' is not a duration")
             for one in BACKENDS
         ),
-        ("cron", {"schedule_loop": True}, "schedule_loop: the backend cron starts runs and keeps none alive"),
-        ("systemd", {"schedule_secrets": {"CHAT-COOKIE": SECRET}}, "CHAT-COOKIE: is no name of an environment"),
-        ("systemd", {"schedule_secrets": {"CHAT_COOKIE": ""}}, "CHAT_COOKIE: is empty or no text"),
+        ("cron", {"schedule_loop": True}, "schedule_loop: the backend cron does not support loops"),
+        ("systemd", {"schedule_secrets": {"CHAT-COOKIE": SECRET}}, "CHAT-COOKIE: is not a valid environment variable"),
+        ("systemd", {"schedule_secrets": {"CHAT_COOKIE": ""}}, "CHAT_COOKIE: must be a non-empty string"),
         ("systemd", {"schedule_secrets": SECRET}, "schedule_secrets"),
-        ("cron", {"schedule_interval": 5}, "cron cannot start something every 5 seconds"),
-        ("cron", {"schedule_interval": 90}, "cron cannot start something every 90 seconds"),
-        ("cron", {"schedule_interval": 420}, "The backend systemd can do any interval"),
+        ("cron", {"schedule_interval": 5}, "cron cannot start a job every 5 seconds"),
+        ("cron", {"schedule_interval": 90}, "cron cannot start a job every 90 seconds"),
+        ("cron", {"schedule_interval": 420}, "The backend systemd supports any interval"),
         ("systemd", {"schedule_name": "systemd-journald"}, "systemd-journald.service already"),
-        ("systemd", {"schedule_systemd_start": True}, "systemd does not run on localhost; use the backend cron"),
-        ("systemd", {"schedule_ansible_playbook": "/nowhere/it"}, "localhost has no /nowhere/it; install"),
-        ("cron", {"schedule_collections_path": "/nowhere"}, "finds no selfheal.cluster.converge"),
-        ("systemd", {"schedule_playbook": "/nowhere.yml"}, "finds no /nowhere.yml"),
+        ("systemd", {"schedule_systemd_start": True}, "systemd is not running on localhost"),
+        ("systemd", {"schedule_ansible_playbook": "/nowhere/it"}, "localhost has no /nowhere/it. Install"),
+        ("cron", {"schedule_collections_path": "/nowhere"}, "cannot find selfheal.cluster.converge"),
+        ("systemd", {"schedule_playbook": "/nowhere.yml"}, "cannot find /nowhere.yml"),
     ]
     with scheduler(tmp_path) as schedule:
         schedule.inventory(chat={"strategy": "static", "config": {"nodes": ["a@127.0.0.1"]}})
         before = schedule.host.written()
-        its_own = [(case, wanted) for backend, case, wanted in cases if backend == tried]
-        said, run = refusals(schedule, [{"schedule_backend": tried, **case} for case, _wanted in its_own])
-        for (case, wanted), words in zip(its_own, said):
+        backend_cases = [(case, wanted) for backend, case, wanted in cases if backend == backend_under_test]
+        errors, run = refusals(
+            schedule, [{"schedule_backend": backend_under_test, **case} for case, _wanted in backend_cases]
+        )
+        for (case, wanted), words in zip(backend_cases, errors):
             assert wanted in words, f"{case}: {words}"
             assert words != "-", case
         assert schedule.host.written() == before

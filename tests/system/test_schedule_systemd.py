@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role schedule with systemd: its units, and what they run."""
+"""Tests for the systemd units that the role ``schedule`` writes, and for the commands in them."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ from tests.harness.schedule.role import SECRET, Scheduler, Service, changed, of_
 from tests.harness.waiting import wait_until
 
 UNITS = "/etc/systemd/system"
-OWN = "/etc/selfheal/selfheal"
-PATIENCE = 100
+CONFIG_DIR = "/etc/selfheal/selfheal"
+TIMEOUT = 100
 pytestmark = pytest.mark.timeout(1800)
 
 
@@ -36,59 +36,59 @@ def written(schedule: Scheduler) -> dict[str, str]:
     return {path: what for path, what in schedule.host.written().items() if not path.startswith("/run/")}
 
 
-def is_sound(host: Machine, *units: str) -> None:
-    """systemd has nothing to say of the units, and of their exposure not more than this."""
+def assert_valid_and_hardened(host: Machine, *units: str) -> None:
+    """Assert that systemd-analyze finds no problem in the units, and that their exposure score is low."""
     files = [f"{UNITS}/{unit}" for unit in units]
     verified = host.run("systemd-analyze", "verify", *files)
     assert (verified.returncode, verified.stdout) == (0, "")
-    judged = host.run("systemd-analyze", "security", "--offline=true", "--no-pager", files[0]).stdout
-    (exposure,) = re.findall(r"Overall exposure level for .*: ([\d.]+)", judged)
-    assert float(exposure) < 1.5, judged
+    analysis = host.run("systemd-analyze", "security", "--offline=true", "--no-pager", files[0]).stdout
+    (exposure,) = re.findall(r"Overall exposure level for .*: ([\d.]+)", analysis)
+    assert float(exposure) < 1.5, analysis
 
 
 @pytest.mark.extended
-def test_from_nothing_to_a_timer_to_a_loop_and_back_to_nothing(schedule: Scheduler) -> None:
+def test_schedule_goes_from_timer_to_loop_and_is_removed_without_leftovers(schedule: Scheduler) -> None:
     before = written(schedule)
     secret = {"schedule_secrets": {"CHAT_COOKIE": SECRET}}
 
-    foreseen = schedule.apply("--check", "--diff", "-vvv", **secret)
-    assert changed(foreseen) > 0
+    predicted = schedule.apply("--check", "--diff", "-vvv", **secret)
+    assert changed(predicted) > 0
     assert written(schedule) == before
     made = schedule.apply("--diff", "-vvv", **secret)
-    assert changed(made) == changed(foreseen) + 1, "more than what it foresaw and being started at boot"
-    assert SECRET not in foreseen.output + made.output
+    assert changed(made) == changed(predicted) + 1, "only enabling the unit is not predicted"
+    assert SECRET not in predicted.output + made.output
     assert "+ExecStart=" in made.stdout
     assert "WARNING" not in made.output.replace("[WARNING]: No inventory", "").replace("[WARNING]: provided hosts", "")
     there = written(schedule)
     assert sorted(set(there) - set(before)) == [
         "/etc/selfheal",
-        OWN,
-        f"{OWN}/CHAT_COOKIE.secret",
-        f"{OWN}/app.cluster.yml",
+        CONFIG_DIR,
+        f"{CONFIG_DIR}/CHAT_COOKIE.secret",
+        f"{CONFIG_DIR}/app.cluster.yml",
         f"{UNITS}/selfheal.service",
         f"{UNITS}/selfheal.timer",
         f"{UNITS}/timers.target.wants/selfheal.timer",
     ]
-    assert there[OWN].startswith("d700")
-    assert there[f"{OWN}/CHAT_COOKIE.secret"].startswith("f600 root")
-    assert there[f"{OWN}/app.cluster.yml"].startswith("f600 root")
-    is_sound(schedule.host, "selfheal.service", "selfheal.timer")
+    assert there[CONFIG_DIR].startswith("d700")
+    assert there[f"{CONFIG_DIR}/CHAT_COOKIE.secret"].startswith("f600 root")
+    assert there[f"{CONFIG_DIR}/app.cluster.yml"].startswith("f600 root")
+    assert_valid_and_hardened(schedule.host, "selfheal.service", "selfheal.timer")
     assert changed(schedule.apply(**secret)) == 0
     assert written(schedule) == there
 
     assert changed(schedule.apply(schedule_secrets={"CHAT_COOKIE": "rotated"})) == 1
-    assert schedule.host.read(f"{OWN}/CHAT_COOKIE.secret") == "rotated"
+    assert schedule.host.read(f"{CONFIG_DIR}/CHAT_COOKIE.secret") == "rotated"
 
     loop = {"schedule_loop": True, "schedule_watch": True, "schedule_interval": 0.5}
     schedule.apply(**loop, schedule_systemd_user="backup", schedule_systemd_settings={"ProtectProc": "default"}).ok()
-    is_sound(schedule.host, "selfheal.service")
+    assert_valid_and_hardened(schedule.host, "selfheal.service")
     service = Service(schedule.host, "selfheal")
     assert service.one("User") == "backup"
     assert service.all("ProtectProc") == ["invisible", "default"]
     assert " ".join(service.command).endswith(
         "--extra-vars topology_interval=0.5 --extra-vars topology_watch=auto selfheal.cluster.converge"
     )
-    assert "internal_poll_interval" in schedule.host.read(f"{OWN}/ansible.cfg")
+    assert "internal_poll_interval" in schedule.host.read(f"{CONFIG_DIR}/ansible.cfg")
     now = written(schedule)
     assert f"{UNITS}/multi-user.target.wants/selfheal.service" in now
     assert [path for path in now if "timer" in path or "COOKIE" in path] == []
@@ -103,12 +103,12 @@ def test_from_nothing_to_a_timer_to_a_loop_and_back_to_nothing(schedule: Schedul
 
 
 @pytest.mark.long
-def test_what_the_timer_starts_heals_as_somebody_without_rights(schedule: Scheduler) -> None:
+def test_timer_service_heals_as_an_unprivileged_user(schedule: Scheduler) -> None:
     with beams(3) as nodes:
         schedule.inventory(chat=of_nodes(nodes))
         schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}).ok()
         process = Service(schedule.host, "selfheal").start()
-        output = process.communicate(timeout=PATIENCE)[0]
+        output = process.communicate(timeout=TIMEOUT)[0]
         assert process.returncode == 0, output
         assert "connected 2" in output
         assert COOKIE not in output
@@ -116,27 +116,27 @@ def test_what_the_timer_starts_heals_as_somebody_without_rights(schedule: Schedu
 
 
 @pytest.mark.long
-def test_what_loops_heals_again_and_ends_when_it_is_told_to(schedule: Scheduler) -> None:
+def test_loop_service_keeps_healing_and_stops_on_sigterm(schedule: Scheduler) -> None:
     with beams(3) as nodes:
         schedule.inventory(chat=of_nodes(nodes))
         loop = {"schedule_loop": True, "schedule_interval": 0.5}
-        # For other topologies, which this one with nothing to watch goes on beside
+        # schedule_watch is meant for other topologies, and must not break one that cannot be watched
         schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}, **loop, schedule_watch=True).ok()
         service = Service(schedule.host, "selfheal")
         process = service.start()
         try:
-            wait_whole(nodes, PATIENCE)
+            wait_whole(nodes, TIMEOUT)
             nodes[0].eval("global:disconnect()")
-            wait_until(lambda: nodes[0].peers() == frozenset() or bool(nodes[0].downs()), PATIENCE, "the mesh to break")
-            wait_whole(nodes, PATIENCE)
+            wait_until(lambda: nodes[0].peers() == frozenset() or bool(nodes[0].downs()), TIMEOUT, "the mesh to break")
+            wait_whole(nodes, TIMEOUT)
         finally:
             os.killpg(process.pid, signal.SIGTERM)
         output = process.communicate(timeout=int(service.one("TimeoutStopSec")))[0]
         assert "Traceback" not in output
         assert COOKIE not in output
-        # Each is a clean end to systemd
+        # systemd treats both as a clean exit
         assert process.returncode in (0, -signal.SIGTERM), json.dumps([process.returncode, output])
-        wait_until(lambda: not any(node.names("nodes(hidden)") for node in nodes), PATIENCE, "the module to end")
+        wait_until(lambda: not any(node.names("nodes(hidden)") for node in nodes), TIMEOUT, "the module to end")
 
 
 @pytest.mark.long
@@ -145,7 +145,7 @@ def test_percent_in_a_url_stays_text_and_durations_become_seconds(schedule: Sche
     lines = [f"HTTPS_PROXY={proxy} SHARE=5%", "FILE=%d/own ESCAPED=http://a%%40b@proxy.test"]
     settings = {"Environment": lines, "CPUQuota": "50%"}
     schedule.apply(schedule_systemd_settings=settings, schedule_interval="1h30m", schedule_deadline="PT2M").ok()
-    is_sound(schedule.host, "selfheal.service", "selfheal.timer")
+    assert_valid_and_hardened(schedule.host, "selfheal.service", "selfheal.timer")
     service = Service(schedule.host, "selfheal")
     assert [service.environment[name] for name in ("HTTPS_PROXY", "SHARE", "FILE", "ESCAPED")] == [
         *(proxy, "5%", "/run/credentials/selfheal.service/own", "http://a%40b@proxy.test")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the playbooks converge and status print: little where all is well, each cause once where it is not."""
+"""Tests that the playbooks print little for healthy topologies, and report each problem once."""
 
 from __future__ import annotations
 
@@ -41,12 +41,12 @@ def _topology(nodes: list[Beam], *others: str) -> dict[str, Any]:
     }
 
 
-@pytest.mark.parametrize("options", [{}, {"on_join": "told.yml", "on_verdict": "told.yml"}], ids=["", "task files"])
+@pytest.mark.parametrize("options", [{}, {"on_join": "hook.yml", "on_verdict": "hook.yml"}], ids=["", "task files"])
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS])
 def test_a_healthy_topology_takes_twenty_lines_and_each_further_one_three(
     ansible: Ansible, tmp_path: Path, playbook: str, options: dict[str, str]
 ) -> None:
-    (tmp_path / "told.yml").write_text("- ansible.builtin.debug: {msg: told}\n")
+    (tmp_path / "hook.yml").write_text("- ansible.builtin.debug: {msg: hook}\n")
     with beams(2) as nodes:
         join(nodes)
         topology = {**_topology(nodes), **options}
@@ -62,9 +62,9 @@ def test_a_healthy_topology_takes_twenty_lines_and_each_further_one_three(
     assert lines[table + 4].startswith("PLAY RECAP"), "the table is right before the recap"
 
 
-def test_a_mistake_is_told_once_where_there_are_task_files_too(ansible: Ansible, tmp_path: Path) -> None:
-    (tmp_path / "told.yml").write_text("- ansible.builtin.debug: {msg: told}\n")
-    mistaken = {"strategy": "static", "config": {"nodez": []}, "on_verdict": "told.yml"}
+def test_option_error_is_reported_once_with_hooks_too(ansible: Ansible, tmp_path: Path) -> None:
+    (tmp_path / "hook.yml").write_text("- ansible.builtin.debug: {msg: hook}\n")
+    mistaken = {"strategy": "static", "config": {"nodez": []}, "on_verdict": "hook.yml"}
     for playbook in (CONVERGE, STATUS):
         run = ansible.playbook(playbook, "-i", _inventory(tmp_path, {"chat": mistaken}))
         assert run.code == 2
@@ -73,9 +73,7 @@ def test_a_mistake_is_told_once_where_there_are_task_files_too(ansible: Ansible,
         assert len(run.output.splitlines()) <= 25, run.output
 
 
-def test_with_the_callback_summary_it_takes_one_line_each_and_a_failure_is_told_once(
-    ansible: Ansible, tmp_path: Path
-) -> None:
+def test_summary_callback_prints_one_line_per_topology_and_each_failure_once(ansible: Ansible, tmp_path: Path) -> None:
     summary = {"ANSIBLE_STDOUT_CALLBACK": "selfheal.cluster.summary"}
     with beams(2) as nodes:
         join(nodes)
@@ -91,7 +89,7 @@ def test_with_the_callback_summary_it_takes_one_line_each_and_a_failure_is_told_
     assert broken.output.splitlines()[-1].startswith("  pay: config.nodez: is not an option of 'static'")
 
 
-def test_the_callback_summary_hides_no_failure_of_a_task(ansible: Ansible) -> None:
+def test_summary_callback_shows_failures_of_other_tasks(ansible: Ansible) -> None:
     tasks = [{"ansible.builtin.debug": {"msg": "said"}}, {"ansible.builtin.fail": {"msg": "broken"}}]
     play = {"hosts": "localhost", "gather_facts": False, "tasks": tasks}
     run = ansible.playbook([play], ANSIBLE_STDOUT_CALLBACK="selfheal.cluster.summary")
@@ -119,17 +117,17 @@ def test_in_a_terminal_the_table_has_colours_and_fits(
     table = lines[lines.index(HEADINGS.replace("VERDICT", "VERDICT        ")) :]
     reasons = [line for line in table if line.startswith("  ")]
     assert max(map(len, reasons)) <= columns
-    assert any(line.startswith("    ") for line in reasons) == (columns == 80), "it is wrapped where it has to be"
+    assert any(line.startswith("    ") for line in reasons) == (columns == 80), "lines wrap only in a narrow terminal"
 
 
-def test_a_colour_that_is_set_to_nothing_is_left_out(ansible: Ansible, tmp_path: Path) -> None:
+def test_empty_colour_setting_is_ignored(ansible: Ansible, tmp_path: Path) -> None:
     with beams(1) as nodes:
         file = _inventory(tmp_path, {"chat": _topology(nodes)})
         printed = in_terminal(ansible, 200, "ansible-playbook", STATUS, "-i", file, ANSIBLE_COLOR_OK="")
     assert re.search(r"^chat +whole", printed, re.MULTILINE), printed
 
 
-def test_who_was_connected_and_pruned_is_named_and_a_failure_is_told_once(ansible: Ansible, tmp_path: Path) -> None:
+def test_table_names_changed_nodes_and_reports_a_failure_once(ansible: Ansible, tmp_path: Path) -> None:
     config = {"query": "x.test", "node_basename": "x", "nameservers": ["127.0.0.1"], "port": 1}
     silent = {"strategy": "dns", "config": config, "driver_config": {"cookie": COOKIE}}
     with beams(4) as nodes:
@@ -192,9 +190,7 @@ def test_check_names_the_nodes_and_loses_no_refusal_when_ok_hosts_are_hidden(ans
     assert run.stderr.count(f"[WARNING]: topology 'chat': refused to prune {nodes[1].name}: prune_off") == 1
 
 
-def test_the_table_is_shown_where_healthy_hosts_are_not_and_does_not_spoil_json(
-    ansible: Ansible, tmp_path: Path
-) -> None:
+def test_table_is_shown_with_ok_hosts_hidden_and_stays_out_of_json(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         join(nodes)
         file = _inventory(tmp_path, {"chat": _topology(nodes)})
@@ -205,7 +201,7 @@ def test_the_table_is_shown_where_healthy_hosts_are_not_and_does_not_spoil_json(
     assert for_programs.stdout.startswith("{")
 
 
-def test_the_picture_and_the_plan_are_there_with_v(ansible: Ansible, tmp_path: Path) -> None:
+def test_verbose_output_has_the_diagram_and_the_plan(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": _topology(nodes)})
         short = ansible.playbook(STATUS, "-i", file).ok()
@@ -215,8 +211,7 @@ def test_the_picture_and_the_plan_are_there_with_v(ansible: Ansible, tmp_path: P
     assert "chat: 2 desired, 2 members, 2 islands" in long.stdout
 
 
-def test_ad_hoc_a_topology_needs_no_arguments(ansible: Ansible, tmp_path: Path) -> None:
-    """R9"""
+def test_ad_hoc_module_takes_its_options_from_the_topology(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes), "max_rounds": 0}})
 
@@ -229,10 +224,14 @@ def test_ad_hoc_a_topology_needs_no_arguments(ansible: Ansible, tmp_path: Path) 
         assert ad_hoc("membership_info")["verdict"] == "split"
         assert ad_hoc("membership")["msg"] == "topology 'chat': max_rounds: 0 is less than 1"
         assert ad_hoc("membership", "-a", "max_rounds=5")["verdict"] == "whole"
-        told = ad_hoc("membership_info", "-a", 'driver_config={"timeout":1}')["msg"]
-        assert told.startswith("topology 'chat': driver_config.cookie: no cookie"), "an argument replaces all of it"
+        message = ad_hoc("membership_info", "-a", 'driver_config={"timeout":1}')["msg"]
+        assert message.startswith("topology 'chat': driver_config.cookie: no cookie"), (
+            "an argument replaces the whole variable"
+        )
         own = ad_hoc("membership_info", "-a", "strategy=static")["msg"]
-        assert own == "topology 'default': config.nodes: is required by 'static'", "a strategy takes no variable"
+        assert own == "topology 'default': config.nodes: is required by 'static'", (
+            "with the argument strategy, no variable is used"
+        )
 
 
 def test_fail_on_changes_the_exit_code_and_the_verdict_stays(ansible: Ansible, tmp_path: Path) -> None:
@@ -247,7 +246,7 @@ def test_fail_on_changes_the_exit_code_and_the_verdict_stays(ansible: Ansible, t
     assert "  chat: fail_on: the verdict is split" in lines
 
 
-def test_nothing_comes_between_the_lines_of_the_table_and_the_log_has_no_colours(
+def test_table_is_not_interleaved_with_other_output_and_is_logged_without_colours(
     ansible: Ansible, tmp_path: Path
 ) -> None:
     log = tmp_path / "log"
@@ -261,7 +260,7 @@ def test_nothing_comes_between_the_lines_of_the_table_and_the_log_has_no_colours
         assert len(re.findall(rf"{HEADINGS}\s+chat +split.*\s+pay +whole", text)) == 1, text
 
 
-def test_awx_gets_a_long_table_in_few_events_and_has_to_cut_none(ansible: Ansible, tmp_path: Path) -> None:
+def test_long_table_reaches_awx_in_few_untruncated_events(ansible: Ansible, tmp_path: Path) -> None:
     names = [f"chat{number}" for number in range(30)]
     job = tmp_path / "job"
     job.mkdir()

@@ -3,12 +3,12 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 # ANSIBLE_INVENTORY=app.cluster.yml ansible-rulebook --rulebook selfheal.cluster.heal --env-vars ANSIBLE_INVENTORY
-# The variables heal_interval, heal_watch, heal_pause and heal_repeat, from a file for --vars, change what is below.
+# To override the timing below, set heal_interval, heal_watch, heal_pause or heal_repeat in a file for --vars.
 - name: Keep clusters whole
   hosts: all
   # Topologies are healed concurrently
   execution_strategy: parallel
-  # The events that the rules post have to last until they are used, and are lost after 2 hours by default
+  # The rules keep their state in posted events, which would expire after 2 hours by default
   default_events_ttl: 36500 days
   sources:
     - name: membership
@@ -18,12 +18,14 @@
         watch: "{{ heal_watch | default('auto') }}"
         pause: "{{ heal_pause | default(5) }}"
         repeat: "{{ heal_repeat | default(60) }}"
-  # One converge at a time for each topology. A lock would not do: ansible-rulebook starts an action for each event, and those
-  # that wait for the lock take the 25 places that all topologies share. So the rules post events that say how it stands with
-  # each topology: idle, unless a converge goes on, and either due or not_due.
-  # No throttle either: once_within loses the last change, and once_after delays each change and merges topologies.
+  # Only one converge may run at a time for each topology. A lock would not work: ansible-rulebook starts an action for
+  # each event, and actions that wait for the lock would fill the 25 slots that all topologies share. The rules
+  # therefore track the state of each topology in posted events: idle (no converge is running), and either due or
+  # not_due.
+  # Throttling would not work either: once_within loses the last change, and once_after delays each change and merges
+  # topologies.
   rules:
-    - name: Begin with each topology
+    - name: Mark a new topology as idle and due
       condition: event.event == "started"
       actions:
         - post_event: {event: {idle: "{{ event }}"}}
@@ -34,21 +36,21 @@
           - events.idle << event.idle is defined
           - events.due << event.due.series == events.idle.idle.series
       actions:
-        # Before the converge, which may miss what changes from here on
+        # Posted before the converge, which may miss changes from this point on
         - post_event: {event: {not_due: "{{ events.due.due }}"}}
         - run_playbook:
             name: selfheal.cluster.converge
         - post_event: {event: {idle: "{{ events.due.due }}"}}
-    - name: Note that a topology is due
+    - name: Mark a topology as due after an event
       condition:
         all:
           - events.not_due << event.not_due is defined
-          # Nothing can be healed while the source can't be read; another event reports when it can be read again
+          # Nothing can be healed while the source is unreadable. Another event follows when it recovers.
           - events.news << event.series == events.not_due.not_due.series and event.event != "discovery_failed"
       action:
         post_event: {event: {due: "{{ events.news }}", meta: {hosts: "{{ [events.news.topology] }}"}}}
-    # Else each would wait, and start a converge later
-    - name: Drop the events that make no difference
+    # Unmatched events would otherwise be kept, and each would start a converge later
+    - name: Drop events for a topology that is already due
       condition: event.series is defined
       action:
         none: {}

@@ -2,9 +2,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# For Ansible Automation Platform and AWX, which run the playbook. The variable heal_topologies has the topologies of a
-# *.cluster.yml; strategy and config of each are enough. Other variables are heal_job_template, heal_organization, and
-# those of heal.yml, which also explains the rules.
+# Like heal.yml, which explains the rules, but Ansible Automation Platform or AWX runs the playbook as a job. Set
+# heal_topologies to the topologies of a *.cluster.yml; only strategy and config are needed. Optional variables are
+# heal_job_template, heal_organization, and the timing variables of heal.yml.
 - name: Keep clusters whole with a job template
   hosts: all
   execution_strategy: parallel
@@ -18,7 +18,7 @@
         pause: "{{ heal_pause | default(5) }}"
         repeat: "{{ heal_repeat | default(60) }}"
   rules:
-    - name: Begin with each topology
+    - name: Mark a new topology as idle and due
       condition: event.event == "started"
       actions:
         - post_event: {event: {idle: "{{ event }}"}}
@@ -33,19 +33,19 @@
         - run_job_template:
             name: "{{ heal_job_template | default('selfheal') }}"
             organization: "{{ heal_organization | default('selfheal') }}"
-            # The job only needs meta.hosts of the event, which is its limit
+            # The job needs only the event's meta.hosts, which becomes its limit
             include_events: false
-            # Of a template that is split into slices: those without a topology of the limit would fail
+            # If the template is sliced, each slice without a topology inside the limit would fail
             job_args: {job_slice_count: 1}
         - post_event: {event: {idle: "{{ events.due.due }}"}}
-    - name: Note that a topology is due
+    - name: Mark a topology as due after an event
       condition:
         all:
           - events.not_due << event.not_due is defined
           - events.news << event.series == events.not_due.not_due.series and event.event != "discovery_failed"
       action:
         post_event: {event: {due: "{{ events.news }}", meta: {hosts: "{{ [events.news.topology] }}"}}}
-    - name: Drop the events that make no difference
+    - name: Drop events for a topology that is already due
       condition: event.series is defined
       action:
         none: {}

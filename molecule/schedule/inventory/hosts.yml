@@ -7,9 +7,9 @@ all:
     control:
       ansible_connection: local
       ansible_python_interpreter: "{{ ansible_playbook_python }}"
-      # The machine that is thrown away: this one, but for /etc, /var and /run
+      # A disposable machine: this host with its own /etc, /var and /run
       ansible_shell_executable: "{{ world.machine.shell }}"
-      # A place that both have
+      # A directory that both the host and the disposable machine can see
       ansible_remote_tmp: "{{ world.directory }}/ansible"
   vars:
     world_parts: [machine]

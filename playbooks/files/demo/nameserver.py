@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real DNS server (Knot DNS) on a loopback port, with one zone that changes."""
+"""A real DNS server (Knot DNS) on a loopback port, with one zone whose records the demo changes."""
 
 from __future__ import annotations
 
@@ -49,13 +49,16 @@ class NameServer:
         self._process: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
-        """:raises RuntimeError: the server did not come up."""
+        """Start knotd and wait until it serves the zone.
+
+        :raises RuntimeError: the server did not start.
+        """
         self._write_zone([])
         configuration = self.directory / "knot.conf"
         configuration.write_text(
             _CONFIGURATION.format(address=self.address, port=self.port, directory=self.directory, zone=ZONE)
         )
-        # A server has no input whose end it could notice: the kernel ends it with its supervisor.
+        # knotd does not watch its standard input, so setpriv makes the kernel kill it when the supervisor exits.
         self._process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "knotd", "--config", str(configuration)],
             stdin=subprocess.DEVNULL,
@@ -70,16 +73,16 @@ class NameServer:
             time.sleep(0.05)
 
     def publish(self, addresses: Sequence[str]) -> None:
-        """The name resolves to exactly these addresses when this returns.
+        """Make the demo's DNS name resolve to exactly these addresses, and wait until it does.
 
-        :raises RuntimeError: the server refused the zone.
+        :raises RuntimeError: the server rejected the zone.
         """
         self._write_zone(addresses)
         reloaded = self._control("--blocking", "zone-reload", ZONE)
         if reloaded.returncode:
             raise RuntimeError(f"knotc zone-reload: {reloaded.stdout.decode()}{reloaded.stderr.decode()}")
 
-    def end(self) -> None:
+    def stop(self) -> None:
         if self._process is not None:
             self._process.kill()
             self._process.wait()
@@ -102,7 +105,7 @@ class NameServer:
 
 
 def _free_port(address: str) -> int:
-    """A port that is free for UDP and for TCP, both of which a DNS server takes."""
+    """Return a port that is free for both UDP and TCP, since a DNS server listens on both."""
     while True:
         with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
             tcp.bind((address, 0))

@@ -13,9 +13,9 @@ import time
 from pathlib import Path
 from typing import IO, cast
 
-# Answers each line of its input with the names that it is connected to, and those that it lost since it was last asked;
-# the end of its input is its own end.
-_ASK = """
+# The node's main loop. For each line of input it prints its peers and the peers lost since the previous line. The node
+# halts at the end of its input.
+_MAIN_LOOP = """
 net_kernel:monitor_nodes(true),
 Lost = fun Next() -> receive {nodedown, Name} -> [Name | Next()] after 0 -> [] end end,
 Text = fun(Names) -> lists:join(" ", [atom_to_list(Name) || Name <- Names]) end,
@@ -33,17 +33,20 @@ end)().
 
 class Node:
     def __init__(self, name: str, address: str, port: int, home: Path) -> None:
-        """:param home: holds the ``.erlang.cookie``; a cookie in the arguments would show in the process list."""
+        """Start the node.
+
+        :param home: contains ``.erlang.cookie``. A cookie in the arguments would show in the process list.
+        """
         self.name = name
         self.address = address
         command = ["erl", "-noshell", "+S", "1:1", "+sbwt", "none", "+A", "1", "-name", name]
         command += ["-start_epmd", "false", "-erl_epmd_port", str(port)]
         command += ["-kernel", "inet_dist_use_interface", f"{{{address.replace('.', ',')}}}"]
-        # What a node logs would come between the answers.
+        # Log messages would be mixed into the node's replies.
         command += ["-kernel", "logger", "[{handler, default, undefined}]"]
         flags = dict.fromkeys(("ERL_FLAGS", "ERL_AFLAGS", "ERL_ZFLAGS"), "")
         self._process = subprocess.Popen(
-            [*command, "-eval", " ".join(_ASK.split())],
+            [*command, "-eval", " ".join(_MAIN_LOOP.split())],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
@@ -58,29 +61,32 @@ class Node:
             file.write(secrets.token_hex(16))
 
     def wait_ready(self, timeout: float) -> None:
-        """:raises RuntimeError: the node did not come up."""
-        line = self._line(timeout)
+        """Wait until the node has started.
+
+        :raises RuntimeError: the node did not start.
+        """
+        line = self._read_line(timeout)
         if line != "ready":
             raise RuntimeError(f"node {self.name} did not start: {line!r}")
 
-    def says(self) -> dict[str, list[str]]:
-        """``peers``: what the node itself lists; ``lost``: each connection that went down since it was last asked."""
+    def links(self) -> dict[str, list[str]]:
+        """Return the node's ``peers``, and the connections that it ``lost`` since the previous call."""
         os.write(cast(IO[bytes], self._process.stdin).fileno(), b"?\n")
-        peers, lost = self._line(10).split("|")
+        peers, lost = self._read_line(10).split("|")
         return {"peers": sorted(peers.split()), "lost": sorted(lost.split())}
 
-    def end(self) -> None:
+    def stop(self) -> None:
         self._process.kill()
         self._process.wait()
 
-    def _line(self, timeout: float) -> str:
-        """The next line, without its end; read byte by byte, so that none is left in a buffer that select can't see."""
+    def _read_line(self, timeout: float) -> str:
+        """Read the node's next line, byte by byte, so that no data waits in a buffer that select can't see."""
         deadline = time.monotonic() + timeout
         descriptor = cast(IO[bytes], self._process.stdout).fileno()
         line = b""
         while not line.endswith(b"\n"):
             if not select.select([descriptor], [], [], max(0.0, deadline - time.monotonic()))[0]:
-                raise RuntimeError(f"node {self.name} gave no answer in {timeout:g} s")
+                raise RuntimeError(f"node {self.name} did not respond within {timeout:g} s")
             byte = os.read(descriptor, 1)
             if not byte:
                 raise RuntimeError(f"node {self.name} ended with code {self._process.wait()}: {line!r}")

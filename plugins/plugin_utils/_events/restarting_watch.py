@@ -16,10 +16,11 @@ from ...module_utils._strategies.registry import watch
 async def keep_watching(
     source: Source, changed: Callable[[], None], on_message: Callable[[str], None], longest: float
 ) -> None:
-    """Watch a source until cancelled, and restart the watch when it ends. Report each trouble once, and its end.
+    """Watch a source until cancelled, and restart the watch whenever it ends. Report each problem and recovery once.
 
-    :param changed: called as by :func:`registry.watch`, so also when a watch begins.
-    :param longest: the most seconds from the end of one watch to the beginning of the next.
+    :param changed: called on each change and when a watch starts, as by :func:`registry.watch`.
+
+    :param longest: the maximum delay in seconds before a watch is restarted.
     """
     retries = Retries()
     reported: str | None = None
@@ -27,17 +28,17 @@ async def keep_watching(
     def on_change() -> None:
         nonlocal retries, reported
         if reported is not None:
-            on_message("it is watched again")
+            on_message("the watch is restored")
         retries, reported = Retries(), None
         changed()
 
     while True:
-        trouble = "it has ended"
+        problem = "the watch has ended"
         try:
             await watch(source, on_change, on_message)
         except Exception as error:  # without a watch, the source is still polled at each interval
-            trouble = str(error)
-        if trouble != reported:
-            reported = trouble
-            on_message(f"{trouble}; not watched until the next attempt")
+            problem = str(error)
+        if problem != reported:
+            reported = problem
+            on_message(f"{problem}; polling until the watch is restored")
         await asyncio.sleep(retries.pause(False, longest))

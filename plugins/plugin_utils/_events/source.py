@@ -24,7 +24,7 @@ from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ...module_utils._model.options import Source
 from ...module_utils._reconcile.pace import Pace, Retries, pace_of, wait_until_due
 from .._inventory.source_options import PluginError, discovery_from, masked_error, plain
-from .membership_changes import LISTS_NOBODY, MembershipDiff, SourceEvent
+from .membership_changes import EMPTY_SOURCE_MESSAGE, MembershipDiff, SourceEvent
 from .restarting_watch import keep_watching
 from .topologies import source_of_topology, sources_in
 
@@ -36,7 +36,7 @@ SPEC: dict[str, dict[str, Any]] = {
     "topologies": {"type": "dict"},
     "watch": {"type": "str", "default": AUTO},
 }
-_EITHER = ["inventory", "topologies"]
+_TOPOLOGY_ARGUMENTS = ["inventory", "topologies"]
 _A_DAY = 86400.0
 _EMPTY = "empty"
 
@@ -59,30 +59,32 @@ class Timing:
 async def emit_events(queue: Queue, args: Mapping[str, Any]) -> None:
     """Put an event for each change of each topology into the queue, until cancelled.
 
-    It never returns: ansible-rulebook ends all sources and rules with exit code 0 when one source returns, and with 1
-    when one raises (measured on ansible-rulebook 1.3.2).
+    This must never return: when one source returns or raises, ansible-rulebook stops all sources and rules, with exit
+    code 0 or 1 (measured on ansible-rulebook 1.3.2).
 
-    :raises PluginError: the arguments are wrong.
+    :raises PluginError: an argument is invalid.
     """
     watchers = await to_thread(lambda: _watchers(queue, args))
-    await until_one_fails(watcher.go_on() for watcher in watchers)
+    await until_one_fails(watcher.run() for watcher in watchers)
 
 
 def _watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatcher]:
-    options = _checked(args)
-    sources = sources_in(options["inventory"]) if options["inventory"] else _inline(options["topologies"])
+    options = _validate(args)
+    sources = sources_in(options["inventory"]) if options["inventory"] else _inline_sources(options["topologies"])
     return [TopologyWatcher(source, _timing_of(source, options), queue) for source in sources]
 
 
-def _checked(args: Mapping[str, Any]) -> dict[str, Any]:
-    validator = ArgumentSpecValidator(SPEC, mutually_exclusive=[_EITHER], required_one_of=[_EITHER])
+def _validate(args: Mapping[str, Any]) -> dict[str, Any]:
+    validator = ArgumentSpecValidator(
+        SPEC, mutually_exclusive=[_TOPOLOGY_ARGUMENTS], required_one_of=[_TOPOLOGY_ARGUMENTS]
+    )
     result = validator.validate(plain(args))
     if result.error_messages:
         raise PluginError("; ".join(result.error_messages))
     options: dict[str, Any] = result.validated_parameters
-    for key in _EITHER:
+    for key in _TOPOLOGY_ARGUMENTS:
         if options[key] is not None and not options[key]:
-            raise PluginError(f"{key}: is empty, name at least one")
+            raise PluginError(f"{key}: is empty. Give at least one entry.")
     try:
         options.update({key: duration_of(key, options[key], most=_A_DAY) for key in ("pause", "repeat")})
     except ClusterError as error:
@@ -91,7 +93,7 @@ def _checked(args: Mapping[str, Any]) -> dict[str, Any]:
     return options
 
 
-def _inline(topologies: Mapping[str, Any]) -> list[Source]:
+def _inline_sources(topologies: Mapping[str, Any]) -> list[Source]:
     return [source_of_topology(name, options) for name, options in topologies.items()]
 
 
@@ -104,7 +106,7 @@ def _timing_of(source: Source, options: Mapping[str, Any]) -> Timing:
 
 
 class TopologyWatcher:
-    """Emits the events of one topology. No fault of its source ends it, so that other topologies are not affected."""
+    """Emits the events of one topology. It survives any failure of its source, so other topologies are unaffected."""
 
     def __init__(self, source: Source, timing: Timing, queue: Queue) -> None:
         self._source = source
@@ -115,7 +117,7 @@ class TopologyWatcher:
         self._status: str | None = None
         self._series = str(uuid.uuid4())
 
-    async def go_on(self) -> None:
+    async def run(self) -> None:
         for warning in self._timing.pace.warnings:
             self._warn(warning)
         coroutines = [self._discover_repeatedly()]
@@ -151,7 +153,7 @@ class TopologyWatcher:
             return Discovery.failed([str(error)], self._source.authoritative)
 
     def _log(self, discovery: Discovery) -> None:
-        """Log a problem of the discovery once when it begins, and once when it is over."""
+        """Log a discovery problem once when it starts, and once when it ends."""
         before, self._status = self._status, _EMPTY if self._diff.is_empty else discovery.status
         if self._status == before:
             return
@@ -160,7 +162,7 @@ class TopologyWatcher:
         elif self._status == PARTIAL:
             self._warn(f"the discovery is partial: {'; '.join(discovery.reasons)}")
         elif self._status == _EMPTY:
-            self._warn(LISTS_NOBODY)
+            self._warn(EMPTY_SOURCE_MESSAGE)
         elif before == _EMPTY:
             self._warn("the source lists nodes again")
         elif before is not None:

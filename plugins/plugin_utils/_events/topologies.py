@@ -23,12 +23,12 @@ from .._inventory.source_options import PluginError, source_from
 
 
 def sources_in(paths: Iterable[str]) -> list[Source]:
-    """The sources of all topologies in these files. Of a directory, the files for our inventory plugin are read.
+    """Return the sources of all topologies in these inventory files and directories.
 
-    Templates can use lookups, as in the inventory, but no extra variables: there are none.
+    Templates can use lookups, as in the inventory. There are no extra variables here.
 
-    :raises PluginError: a file can't be read or has no topologies, or a topology's options are wrong. The error has all
-        problems.
+    :raises PluginError: a file is unreadable or has no topologies, or an option is invalid. The error lists all
+    problems.
     """
     sources: dict[str, Source] = {}
     files: dict[str, list[str]] = {}
@@ -53,10 +53,10 @@ def sources_in(paths: Iterable[str]) -> list[Source]:
 
 
 def source_of_topology(name: Any, options: Any, templar: Templar | None = None) -> Source:
-    """
-    :param options: the topology's options in a file.
-    :param templar: resolves the templates in ``strategy`` and ``config``; None where there are none.
-    :raises PluginError: the name or an option is wrong.
+    """Validate one topology and return its source.
+
+    :param templar: resolves the templates in ``strategy`` and ``config``. With None they are used as they are.
+    :raises PluginError: the name or an option is invalid.
     """
     check_name(name)
     check_keys(name, options)
@@ -65,14 +65,14 @@ def source_of_topology(name: Any, options: Any, templar: Templar | None = None) 
 
 
 def _files(paths: Iterable[str]) -> list[str]:
-    """
-    :returns: each file once.
-    :raises PluginError: a path does not exist, or is a directory without such a file.
+    """Expand directories into their inventory files, and return each file once.
+
+    :raises PluginError: a path does not exist, or is a directory without an inventory file.
     """
     files: dict[Path, str] = {}
     for path in map(Path, paths):
         if not path.exists():
-            raise PluginError(f"inventory: {path} is not there")
+            raise PluginError(f"inventory: {path} does not exist")
         found = [path] if path.is_file() else sorted(file for file in path.iterdir() if is_cluster_file(str(file)))
         if not found:
             raise PluginError(f"inventory: the directory {path} has no .yml file with the line 'plugin: {PLUGIN}'")
@@ -91,7 +91,7 @@ def _topologies_in(loader: DataLoader, path: str) -> Mapping[str, Any]:
 
 
 def _loader() -> DataLoader:
-    """A loader with the vault passwords from the files that Ansible's configuration names; none can be prompted for."""
+    """Return a loader with the Vault passwords from the files in Ansible's configuration. Prompts are not possible."""
     loader = DataLoader()
     secrets = []
     for entry in [*constants.DEFAULT_VAULT_IDENTITY_LIST, constants.DEFAULT_VAULT_PASSWORD_FILE]:

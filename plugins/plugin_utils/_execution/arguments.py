@@ -64,7 +64,7 @@ def short_secrets(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> Iter
         if 0 < len(str(value)) < _SHORTEST_SECRET:
             yield (
                 f"topology {topology!r}: {'.'.join(path)} has fewer than {_SHORTEST_SECRET} characters. "
-                "Ansible masks them wherever they stand, in other words too; a longer one reads better"
+                "Ansible masks this text even inside other words, which can garble the output. Use a longer secret."
             )
 
 
@@ -84,5 +84,5 @@ def _as_json(value: Any, option: str = "") -> Any:
 
 def _date_as_text(value: Any) -> str:
     if not isinstance(value, date):
-        raise TypeError(f"is of type {native_type_name(value)}, which no module can be given")
+        raise TypeError(f"is of type {native_type_name(value)}, which cannot be passed to a module")
     return value.isoformat()

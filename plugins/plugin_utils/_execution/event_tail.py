@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Shows the events of a loop as lines for people, from the file that they are appended to."""
+"""Follows a loop's events file and prints each new event as a readable line."""
 
 from __future__ import annotations
 
@@ -20,24 +20,25 @@ from ...module_utils._io.text import printable
 from ...module_utils._results.operations import event_word
 from .interruption import SignalMaskedThread
 
-_EVERY = 0.2
-_MOST = 1 << 20
-"""The most bytes of one read; the rest is read next."""
+_POLL_SECONDS = 0.2
+_MAX_READ_BYTES = 1 << 20
+"""The maximum number of bytes per read."""
 
 
 class EventTailer:
-    """A context manager that shows each event which is appended meanwhile, even if the file is rotated.
+    """A context manager that shows each event appended to a file, even if the file is rotated.
 
-    :param show: called with a line, from a thread.
+    :param show: called with each line, from a background thread.
+
     :raises OSError: the file cannot be opened at its current end.
     """
 
     def __init__(self, path: Path, show: Callable[[str], None]) -> None:
         self._path = path
         self._show = show
-        self._file = self._opened(os.SEEK_END) if path.exists() else None
-        self._rest = b""
-        self._over = threading.Event()
+        self._file = self._open(os.SEEK_END) if path.exists() else None
+        self._partial_line = b""
+        self._stopped = threading.Event()
         self._thread = SignalMaskedThread(target=self._follow)
 
     def __enter__(self) -> EventTailer:
@@ -45,36 +46,36 @@ class EventTailer:
         return self
 
     def __exit__(self, *_error: object) -> None:
-        self._over.set()
+        self._stopped.set()
         self._thread.join()
         self._close()
 
     def _follow(self) -> None:
-        while not self._over.wait(_EVERY):
+        while not self._stopped.wait(_POLL_SECONDS):
             self._read()
         while self._read():
             pass
 
     def _read(self) -> bool:
-        """:returns: whether there may be more."""
+        """Show the next chunk of events, and return whether there may be more to read."""
         try:
-            file = self._file = self._file or self._opened(os.SEEK_SET)
+            file = self._file = self._file or self._open(os.SEEK_SET)
             # Checked before the read, so that the rest of a rotated file is shown before its successor.
-            is_over = self._is_over(file)
-            data = file.read(_MOST)
+            was_rotated = self._was_rotated(file)
+            data = file.read(_MAX_READ_BYTES)
         except OSError:
             return False
-        if is_over and not data:
+        if was_rotated and not data:
             self._close()
             return True
-        *lines, self._rest = (self._rest + data).split(b"\n")
+        *lines, self._partial_line = (self._partial_line + data).split(b"\n")
         for line in lines:
             text = shown(line)
             if text:
                 self._show(text)
         return bool(data)
 
-    def _opened(self, whence: int) -> io.FileIO:
+    def _open(self, whence: int) -> io.FileIO:
         # Without O_NONBLOCK, opening a FIFO would block until the other end is opened. Its seek fails below.
         file = io.FileIO(self._path, opener=lambda path, flags: os.open(path, flags | os.O_NONBLOCK))
         try:
@@ -84,7 +85,7 @@ class EventTailer:
             raise
         return file
 
-    def _is_over(self, file: io.FileIO) -> bool:
+    def _was_rotated(self, file: io.FileIO) -> bool:
         """Whether the file was replaced or truncated."""
         try:
             now = self._path.stat()
@@ -95,18 +96,16 @@ class EventTailer:
     def _close(self) -> None:
         if self._file:
             self._file.close()
-        self._file, self._rest = None, b""
+        self._file, self._partial_line = None, b""
 
 
 def show(line: str) -> None:
-    """Show a line in Ansible's output, on the standard error: the other one is not flushed unless it is a terminal."""
+    """Print a line to standard error. Standard output is not flushed unless it is a terminal."""
     Display().display(line, color=C.config.get_config_value("COLOR_CHANGED"), stderr=True)
 
 
 def shown(line: bytes) -> str | None:
-    """
-    :returns: an event as a line for people, without control characters; None if the line is not an event.
-    """
+    """Format a JSON event as a readable line without control characters. Return None if it is not an event."""
     try:
         event: Any = json.loads(line)
         clock = event["time"][11:19]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gives the runner all topologies of a play, and finds those that need tasks of the role ``converge``."""
+"""Passes a play's topologies to the runner, and identifies those that need tasks from the role ``converge``."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._module import Command, Request
 from ...module_utils._private_api import inventory_host
-from .._inventory.variables import OWN, check_variables
+from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from, request_of, short_secrets
 from .event_tail import EventTailer, show
 from .loop_supervisor import report_failure
@@ -54,7 +54,7 @@ class TopologyHost:
         :raises ValueError: a variable is misspelt or invalid.
         """
         problem = self.variables.get("topology_problem") or check_variables(
-            f"topology {self.name!r}", self.variables, lambda: self.resolve(OWN)
+            f"topology {self.name!r}", self.variables, lambda: self.resolve(OWN_VARIABLES_OPTION)
         )
         if problem:
             raise ValueError(problem)
@@ -77,10 +77,10 @@ class TopologyHost:
 class Fleet:
     """The topologies of a play.
 
-    After :meth:`run`, ``results`` has the result of each host that is done. ``pending`` names the task file of the role
-    that each of the other hosts must run, or that calls the hooks of a host that is done.
+    After :meth:`run`, ``results`` holds the result of each finished host. ``pending`` maps a host to the role's task
+    file that it must still run, either to process its topology or to call its hooks.
 
-    :param task: the task that runs once for the whole play; ``task_vars`` and ``templar`` are its own.
+    :param task: the task that runs once for the whole play. ``task_vars`` and ``templar`` belong to it.
     """
 
     def __init__(self, task: Any, task_vars: Mapping[str, Any], templar: Templar, command: Command) -> None:
@@ -112,7 +112,7 @@ class Fleet:
             if not requests:
                 return
             if any(options.loops for _host, options in hosts) and self._converges:
-                for name, result in self.results.items():  # the table is hours away
+                for name, result in self.results.items():  # the final table may be hours away
                     report_failure(str(path), name, result["msg"], is_final=True)
             self.results.update(run_topologies(self._command, requests, directory, events, restart_loops=True))
         for host, options in hosts:
@@ -122,7 +122,7 @@ class Fleet:
                 self.pending[host.name] = "hooks/run"
 
     def _select(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
-        """Return the hosts for the runner. Each of the others either fails here or becomes pending."""
+        """Return the hosts that the runner can handle. Mark every other host as failed or pending."""
         for_runner: list[tuple[TopologyHost, RoleOptions]] = []
         for_role: list[tuple[TopologyHost, RoleOptions]] = []
         for host in self._hosts():
@@ -151,7 +151,7 @@ class Fleet:
 
     def _hosts(self) -> Iterator[TopologyHost]:
         hostvars, play = self._task_vars["hostvars"], self._task.get_play()
-        of_play = {name: value for name, value in self._task_vars.items() if name.startswith("ansible_play_")}
+        play_variables = {name: value for name, value in self._task_vars.items() if name.startswith("ansible_play_")}
         # hostvars lacks the ``vars`` of an import_playbook.
         has_play_vars = any(not name.startswith("__playbook") for name in play.get_vars())
         for name in self._task_vars["ansible_play_hosts"]:
@@ -162,7 +162,7 @@ class Fleet:
             else:
                 self.pending[name] = "main" if self._converges else "read"
                 continue
-            variables = {**of_play, **own, "hostvars": hostvars}
+            variables = {**play_variables, **own, "hostvars": hostvars}
             yield TopologyHost(name, variables, self._templar.copy_with_new_env(available_variables=variables))
 
     def _fail(self, host: TopologyHost, error: Exception) -> None:

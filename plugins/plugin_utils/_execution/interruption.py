@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lets Ctrl-C and SIGTERM end the runs of a play, while the play goes on to its hooks, table and status page.
+"""Lets Ctrl-C and SIGTERM stop the active runs, while the play continues with its hooks, table and status page.
 
-Ansible's own handler ends the play at once and discards what its workers would return. Ours, in Ansible's main process,
-asks the runs to end and raises the signal again when the playbook is over. Ansible's handler still gets a second
+Ansible's own handler ends the play at once and discards the workers' results. Our handler, in Ansible's main process,
+signals the runs to stop and raises the signal again when the playbook ends. Ansible's handler still gets a second
 signal, and any signal that arrives while no run is active.
 """
 
@@ -27,7 +27,7 @@ from ansible import constants as C
 _POLL_SECONDS = 1.0
 
 
-class _Play:
+class _SharedPlayState:
     """Memory that Ansible's main process shares with the workers that it forks."""
 
     def __init__(self) -> None:
@@ -36,7 +36,7 @@ class _Play:
         self.is_interrupted = context.RawValue("b", 0)
 
 
-_play: _Play | None = None
+_play: _SharedPlayState | None = None
 
 
 class SignalMaskedThread(threading.Thread):
@@ -60,7 +60,7 @@ def install_handler() -> None:
     global _play
     if _play or threading.current_thread() is not threading.main_thread():
         return
-    _play = _Play()
+    _play = _SharedPlayState()
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, partial(_handle, _play, signal.getsignal(number)))
 
@@ -71,9 +71,9 @@ def is_interrupted() -> bool:
 
 @contextmanager
 def supervising_runner() -> Iterator[None]:
-    """In a worker that waits for the runner: forward an interruption, and exit if Ansible is gone.
+    """Forward interruptions to the runner while a worker waits for it, and exit the worker if Ansible has exited.
 
-    The runner then notices that its parent is gone. The worker must not stay: it would block on returning the results.
+    The runner then notices that its parent is gone. An orphaned worker would block when it returns the results.
     """
     parent, was_sent = os.getppid(), False
 
@@ -97,10 +97,10 @@ def supervising_runner() -> Iterator[None]:
 
 @contextmanager
 def supervising_module() -> Iterator[None]:
-    """In a worker that waits for a module: end the module on an interruption, or if Ansible is gone.
+    """Stop the module that a worker is waiting for if the play is interrupted or Ansible has exited.
 
-    Workers have their own sessions, so a loop would otherwise outlive a closed terminal by days. On an interruption
-    only the module ends. Ansible's handler would end the worker too, and with it the play and all results.
+    Workers have their own sessions, so a loop would otherwise outlive a closed terminal by days. An interruption stops
+    only the module. Ansible's handler would also stop the worker, which would end the play and lose all results.
     """
     parent, was_sent, ansibles_handler = os.getppid(), False, signal.getsignal(signal.SIGTERM)
 
@@ -158,7 +158,7 @@ def _count_runs(change: int) -> None:
 
 def _has_children() -> bool:
     if sys.platform == "darwin":
-        return True  # it has no os.waitid
+        return True  # macOS has no os.waitid
     try:
         os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
     except ChildProcessError:
@@ -166,17 +166,17 @@ def _has_children() -> bool:
     return True
 
 
-def _handle(play: _Play, ansibles_handler: Any, number: int, _frame: Any) -> None:
+def _handle(play: _SharedPlayState, ansibles_handler: Any, number: int, _frame: Any) -> None:
     # The counter is read without its lock, which a worker may hold.
     if play.is_interrupted.value or not play.active_runs.get_obj().value:
         signal.signal(number, ansibles_handler)
         os.kill(os.getpid(), number)
         return
     play.is_interrupted.value = 1
-    atexit.register(_exit_by, number)
+    atexit.register(_exit_with_signal, number)
 
 
-def _exit_by(number: int) -> None:
+def _exit_with_signal(number: int) -> None:
     """End this process by the signal, so that its parent sees the interruption."""
     sys.stdout.flush()
     sys.stderr.flush()

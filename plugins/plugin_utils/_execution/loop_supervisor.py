@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restarts a loop that fails while the loops of other topologies keep the runner going.
+"""Restarts a topology's failed loop while the loops of other topologies are still running.
 
-No scheduler would start it again, and its result would not be shown for hours.
+Otherwise no scheduler would restart that loop, and its failure would not be shown for hours.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ from ...module_utils._results.events import run_event, with_time
 from ...module_utils._results.events_file import EventsFile
 
 _POLL_SECONDS = 0.5
-_SHORTEST = 0.1
+_MIN_DURATION = 0.1
 """The shortest duration of a restarted loop, in seconds. A duration of 0 would mean a single run."""
-_DONE = ("connected", "pruned", "events")
+_ACCUMULATED_KEYS = ("connected", "pruned", "events")
 """The result keys that accumulate over restarts."""
 
 
 def loop_seconds(duration: Any) -> float:
-    """Parse the option ``duration``. A wrong one counts as a single run, which then reports the error."""
+    """Return the option ``duration`` in seconds, or 0 if it is invalid, so that a single run reports the error."""
     try:
         return duration_of("duration", duration)
     except ClusterError:
@@ -49,7 +49,7 @@ def supervise_loop(
     earlier: dict[str, Any] = {}
     while True:
         began = time.monotonic()
-        again = request._replace(params={**params, "duration": max(end - began, _SHORTEST)})
+        again = request._replace(params={**params, "duration": max(end - began, _MIN_DURATION)})
         result = _merged(earlier, run(again))
         if not result.get("failed") or is_interrupted() or (time.monotonic() >= end and not earlier):
             return result
@@ -69,16 +69,14 @@ def supervise_loop(
 
 def _merged(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
     """Return the later result, with the changes of the earlier attempts added."""
-    done = {key: [*earlier[key], *result.get(key, ())] for key in _DONE if earlier.get(key)}
+    done = {key: [*earlier[key], *result.get(key, ())] for key in _ACCUMULATED_KEYS if earlier.get(key)}
     return {**result, **done, **({"changed": True} if earlier.get("changed") else {})}
 
 
 def report_failure(events_file: str, topology: str, message: str, is_final: bool) -> None:
     """Write a failure, already masked, to the events file, so that it is printed at once."""
     problem = message.removeprefix(f"topology {topology!r}: ")
-    event, reason = (
-        ("ended", f"it failed: {problem}") if is_final else ("round_failed", f"{problem}; it is tried again")
-    )
+    event, reason = ("ended", f"the loop failed: {problem}") if is_final else ("round_failed", f"{problem}; retrying")
     described = with_time(run_event(event, None, reason))
     with suppress(ClusterError):  # the message is in the result too
         EventsFile(topology, events_file, lambda shown: shown).append(described)

@@ -24,7 +24,7 @@ from ansible.utils.display import Display
 from ...module_utils._config.topology import source_params
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, without_findings
-from .._inventory.variables import OWN, check_variables
+from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from, request_of, short_secrets
 from .event_tail import EventTailer, show
 from .interruption import is_interrupted, supervising_module
@@ -34,7 +34,7 @@ _ROLE = "selfheal.cluster.converge"
 
 
 class ModuleAction(ActionBase):
-    """A subclass sets ``module`` to the module's full name and ``command`` to its command."""
+    """The base class of the action plugins. A subclass sets ``module`` (the module's full name) and ``command``."""
 
     _supports_async = True
     module: str
@@ -51,7 +51,7 @@ class ModuleAction(ActionBase):
             Display().warning(warning)
         if is_interrupted():
             topology = arguments.get("topology") or "default"
-            return {"failed": True, "msg": f"topology {topology!r}: interrupted before it began"}
+            return {"failed": True, "msg": f"topology {topology!r}: interrupted before the run started"}
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as directory:
             events: AbstractContextManager[Any] = nullcontext()
             if "events_file" in self.command.spec and self._is_local and not self._task.no_log:
@@ -95,13 +95,13 @@ class ModuleAction(ActionBase):
         if not in_role and "topologies" not in variables.get("group_names", ()):
             return None
         subject = f"topology {self._task.args.get('topology') or variables['inventory_hostname']!r}"
-        return check_variables(subject, variables, partial(self._templar.template, variables.get(OWN)))
+        return check_variables(subject, variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
 
     def _arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Merge the task's arguments with the host's ``topology_*`` variables.
 
-        An argument replaces the whole variable. In the role it is the other way round, since the arguments of its tasks
-        can only come from the user's ``module_defaults``.
+        A task argument replaces the whole variable. Inside the role the variable wins, because arguments there can only
+        come from the user's ``module_defaults``.
         """
         given = dict(self._task.args)
 
@@ -127,6 +127,6 @@ class ModuleAction(ActionBase):
         if not self._is_local or any(self._task.environment or ()) or self._task.timeout:
             return False
         target = self._task.delegate_to
-        of_target = variables["ansible_delegated_vars"][target] if target else variables
-        interpreter = C.config.get_config_value("INTERPRETER_PYTHON", variables=of_target)
+        target_variables = variables["ansible_delegated_vars"][target] if target else variables
+        interpreter = C.config.get_config_value("INTERPRETER_PYTHON", variables=target_variables)
         return can_stand_in_for(str(self._templar.template(interpreter)))

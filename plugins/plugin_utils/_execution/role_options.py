@@ -25,11 +25,11 @@ HOOKS = {
 """The option that names the hook for each event or refusal. The role's variables hold the same table."""
 _DRIVER_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 _DRIVER_OPTIONS = ("driver", "driver_config", "connect", "disconnect", "list_nodes")
-_ALL_THREE = "list_nodes_tasks, connect_tasks and disconnect_tasks"
+_TASK_FILE_OPTIONS = "list_nodes_tasks, connect_tasks and disconnect_tasks"
 
 
 class RoleOptions:
-    """Reads the options from the variables of a topology's host.
+    """The hook and task-file options of one topology, read from its host's variables.
 
     :param resolve: returns the templated value of a variable.
     """
@@ -48,7 +48,7 @@ class RoleOptions:
         return any(HOOKS[name] in self._files for name in happened & HOOKS.keys())
 
     def problem(self, needs_fork: bool) -> str | None:
-        """Return one message with everything that is wrong, or None.
+        """Return one message that lists all invalid options, or None.
 
         :param needs_fork: whether the topology runs as an ordinary task, so that a loop occupies one of the forks.
         """
@@ -62,22 +62,22 @@ class RoleOptions:
             if not isinstance(file, str):
                 yield f"{option}: must be the path of one task file, but is of type {native_type_name(file)}"
             elif not os.path.isfile(path := os.path.join(directory, os.path.expanduser(file))):
-                yield f"{option}: there is no file {path}"
+                yield f"{option}: the file {path} does not exist"
 
     def _conflicts(self) -> Iterator[str]:
         if not self.has_task_files:
             if "topology_facts" in self._variables:
-                yield f"facts: is for {_ALL_THREE}; a driver knows its own"
+                yield f"facts: applies only with {_TASK_FILE_OPTIONS}, not with a driver"
             return
         given = [option for option in _DRIVER_TASKS if option in self._files]
         if missing := [option for option in _DRIVER_TASKS if option not in given]:
-            yield f"{' and '.join(missing)}: is required too, with {' and '.join(given)}"
-        if of_drivers := [option for option in _DRIVER_OPTIONS if f"topology_{option}" in self._variables]:
-            yield f"{', '.join(of_drivers)}: is an option of drivers, and {_ALL_THREE} stand in the place of one"
+            yield f"{' and '.join(missing)}: is required together with {' and '.join(given)}"
+        if driver_options := [option for option in _DRIVER_OPTIONS if f"topology_{option}" in self._variables]:
+            yield f"{', '.join(driver_options)}: cannot be combined with {_TASK_FILE_OPTIONS}, which replace the driver"
         if "topology_lock_timeout" in self._variables:
             yield (
-                f"lock_timeout: is for drivers; a run with {_ALL_THREE} waits for no other one: it ends without a"
-                " change while another one changes the cluster"
+                f"lock_timeout: cannot be combined with {_TASK_FILE_OPTIONS}. A run with task files does not wait"
+                " for the lock, and ends without changes if another run holds it"
             )
 
     def _loop_problems(self, needs_fork: bool) -> Iterator[str]:
@@ -87,21 +87,21 @@ class RoleOptions:
             yield str(error)
         if not self.loops:
             return
-        as_scheduled = "instead, as the role selfheal.cluster.schedule does"
+        advice = "Remove duration and run the playbook periodically, for example with selfheal.cluster.schedule"
         if self.has_task_files:
-            yield f"duration: is for drivers; with {_ALL_THREE} run the playbook again and again {as_scheduled}"
+            yield f"duration: cannot be combined with {_TASK_FILE_OPTIONS}. {advice}"
         if "on_awaiting_start" in self._files:
-            yield f"on_awaiting_start: is for single runs: leave duration out, and run often {as_scheduled}"
+            yield f"on_awaiting_start: cannot be combined with duration. {advice}"
         if needs_fork:
             hosts, forks = len(self._variables["ansible_play_hosts_all"]), self._variables["ansible_forks"]
             if forks < hosts:
                 yield (
-                    f"duration: the play has {hosts} hosts and Ansible works on {forks} at the same time, so that the"
-                    f" rest would not be converged until the first are over: run with --forks {hosts}"
+                    f"duration: the play has {hosts} hosts but only {forks} forks. Each loop occupies a fork, so some"
+                    f" topologies would not start until other loops end. Run with --forks {hosts}"
                 )
 
     def _value(self, option: str) -> Any:
-        """Return None for a variable that is unset or undefined, as the role's ``default`` filters do."""
+        """Return the value of ``topology_<option>``, or None if it is unset or undefined."""
         try:
             return self._resolve(f"topology_{option}") if f"topology_{option}" in self._variables else None
         except (AnsibleUndefinedVariable, AnsibleValueOmittedError):

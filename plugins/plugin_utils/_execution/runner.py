@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The runner: runs a module's command for one topology or a thousand, side by side in one controller process.
+"""The runner, which runs a module's command for many topologies concurrently in one controller process.
 
-Each topology has a thread and an event loop, so a topology that hangs or fails does not hold up the others.
+Each topology has its own thread and event loop, so a topology that hangs or fails does not delay the others.
 """
 
 from __future__ import annotations
@@ -33,10 +33,10 @@ from .interruption import supervising_runner
 from .loop_supervisor import loop_seconds, report_failure, supervise_loop
 
 _MAX_THREADS = 100
-"""The most single runs at a time. Loops must all run at once."""
+"""The maximum number of concurrent single runs. Loops are not limited, because they must all run at once."""
 _MAX_OPEN_FILES = 65536
 _OPEN_FILES_PER_RUN = 32
-"""An estimate: one for each member, and a few for the event loop and the state directory."""
+"""An estimate of one file per member, plus a few for the event loop and the state directory."""
 _POLL_SECONDS = 0.5
 
 
@@ -66,8 +66,8 @@ def run_topologies(
         with child, events, supervising_runner():
             results = dict(child.results())
     lost = (
-        f"{child.killed_by or 'an error'} ended the process of all runs before this one was over; running again is"
-        " safe. A system that is out of memory does this: give it more, or choose fewer with --limit"
+        f"the runner process was ended by {child.killed_by or 'an error'} before this run finished. It is safe to run"
+        " again. If the system ran out of memory, add memory or select fewer topologies with --limit"
     )
     return {key: results.get(key) or _failed(request, lost) for key, request in requests.items()}
 
@@ -82,7 +82,7 @@ def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send
 
         def result_for(request: Request) -> dict[str, Any]:
             if is_interrupted():
-                return _failed(request, "interrupted before it began")
+                return _failed(request, "interrupted before the run started")
             if restart_loops and _is_loop(request):
                 return supervise_loop(partial(result_of, command), request, is_interrupted)
             return result_of(command, request)
@@ -102,8 +102,8 @@ def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send
                 threads.append(thread)
             except RuntimeError as error:
                 if restart_loops and _is_loop(request):
-                    advice = "allow more processes or memory, or choose fewer topologies"
-                    failed = _failed(request, f"{error} for its loop: {advice}")
+                    advice = "Raise the process or memory limit, or select fewer topologies"
+                    failed = _failed(request, f"the loop could not start: {error}. {advice}")
                     report_failure(request.params["events_file"], request.topology, failed["msg"], is_final=True)
                     send(key, failed)
                 else:

@@ -50,13 +50,13 @@ def step_for(
         source = source_from(topology, {"strategy": strategy, "config": config or {}})
         given = checked(topology, _OPTIONS_SPEC, options)
         rules = rules_of(DeclaredFacts(**given.pop("facts")))
-        check_taken("tasks in the place of a driver", OPTIONS, given)
+        check_taken("task files", OPTIONS, given)
         policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_lack_live)
         check_protect(policy.protect)
         unused = tuple(policy_warnings(policy, "task files"))
         if watch_of(given.pop("watch") or False):
-            unused += ("watch: has no effect with task files, which make a single run: set watch to auto",)
-        # The driver of topologies that name none: so membership_pause finds the memory of this one.
+            unused += ("watch: has no effect with task files, which do not support loops. Set watch to auto.",)
+        # Use the default driver, so that membership_pause finds the same state directory for this topology.
         wanted = Topology(
             source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(given.pop("paused_until")), warnings=unused
         )

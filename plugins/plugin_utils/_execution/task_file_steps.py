@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rounds of a topology whose members are read and changed by task files.
+"""Computes the next step for a topology whose members are read and changed by task files.
 
-Only a playbook can run tasks, and only the core knows what comes next. So the role keeps a log of what its tasks have
-done, and asks for the next step after each one. The rounds are then replayed from their beginning, with the log in
-place of the source and the driver. The first call that the log does not answer is the next step. So rounds are defined
-only once, in ``_reconcile/reconciler.py``. What the replays read and write in the topology's memory is logged as well.
+Only a playbook can run tasks, and only the reconciler knows what comes next. The role therefore keeps a log of
+completed steps and calls :func:`next_step` after each one. That replays the run from its start, with the log in place
+of the source and the driver. The first call that has no log entry is the next step. This way the algorithm exists only
+once, in ``_reconcile/reconciler.py``. Reads and writes of the state directory are logged and replayed too.
 """
 
 from __future__ import annotations
@@ -32,8 +32,8 @@ from ...module_utils._state.topology_state import open_state
 DISCOVER, LIST = "discover", "list"
 END, FAIL = "end", "fail"
 
-MOST_STEPS = 200
-"""Each step is an include inside the one before it, and Ansible fails at a depth of some 240 includes."""
+MAX_STEPS = 200
+"""Each step is an include nested in the previous one, and Ansible fails at a depth of about 240 includes."""
 
 Log = Sequence[Mapping[str, Any]]
 
@@ -51,31 +51,31 @@ def next_step(
     memory: str | None = None,
     learned: Sequence[Any] = (),
 ) -> Returned:
-    """The next step for the tasks.
+    """Replay the log and return the next step for the role's tasks.
 
-    :param log: the steps so far; an entry has its ``step``, and for discover the ``listing``, for list the ``views``,
-        ``unreachable`` and ``down`` or the ``problem``, for connect and disconnect the ``problems``, one for each
-        action.
-    :param inspect: only read, as ``membership_info`` does.
-    :param memory: where the topology's runs remember, see the option of that name.
-    :param learned: the ``learned`` of the step before, none for the first one.
-    :returns: the ``step`` and what was ``learned``; for discover ``attempt`` and ``pause``, for list ``nodes`` and
-        ``pause``, for connect and disconnect ``actions``; for end and fail the ``result``, for fail also ``msg``.
-        Warnings are those of the end.
-    :raises OptionError: ``max_rounds`` is less than 1, or a word of ``fail_on`` is no verdict.
+    :param log: the completed steps. Each entry has its ``step``. A discover entry adds ``listing``. A list entry adds
+        ``views``, ``unreachable`` and ``down``, or ``problem``. Connect and disconnect entries add ``problems``, one
+        per action.
+    :param inspect: only read the cluster, as ``membership_info`` does.
+    :param memory: the state directory.
+    :param learned: the state accesses that the previous step returned as ``learned``. Empty for the first step.
+    :returns: ``step`` and its details. These are ``attempt`` and ``pause`` for discover, ``nodes`` and ``pause`` for
+        list, and ``actions`` for connect and disconnect, each with ``learned``. End and fail have ``result`` and
+        warnings instead, and fail also has ``msg``.
+    :raises OptionError: ``max_rounds`` is less than 1, or a value of ``fail_on`` is not a verdict.
     """
     check_rounds(max_rounds)
     replay = Replay(learned)
     state = open_state(topology, memory, backend=replay.backend())
     record = RunRecord(topology.name, full, check_mode, Earlier(verdict=None if inspect else state.run_log.verdict))
-    logged = _Logged(log, record, replay)
+    logged = _LoggedTasks(log, record, replay)
     driver = TaskDriver(logged, rules)
 
-    async def ask(attempt: int, pause: float) -> Discovery:
+    async def discover_from_log(attempt: int, pause: float) -> Discovery:
         driver.forget_views()
         return discovery_of(logged.discover(attempt, pause), topology.source.authoritative)
 
-    reconciler = Reconciler(topology, driver, record, ask, state)
+    reconciler = Reconciler(topology, driver, record, discover_from_log, state)
     try:
         values, warnings = failing_on(
             fail_on,
@@ -84,55 +84,55 @@ def next_step(
                 lambda: Returned(record.info_result() if inspect else record.membership_result(), record.warnings),
             ),
         )
-    except _Needed as needed:
+    except _StepNeeded as needed:
         return Returned({**needed.step, "learned": replay.learned})
     except RoundError as error:
         problem = f"topology {topology.name!r}: {error}"
-        failed = {**_untimed(error.result), "failed": True, "msg": problem}
+        failed = {**_without_timings(error.result), "failed": True, "msg": problem}
         return Returned({"step": FAIL, "msg": problem, "result": failed}, error.warnings)
-    return Returned({"step": END, "result": {**_untimed(values), "failed": False}}, warnings)
+    return Returned({"step": END, "result": {**_without_timings(values), "failed": False}}, warnings)
 
 
-def _untimed(result: Mapping[str, Any]) -> dict[str, Any]:
-    """Drop the timings: a replay's are meaningless."""
+def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the result without its timings, which are meaningless in a replay."""
     return {key: value for key, value in result.items() if key != "timings"}
 
 
-class _Needed(Exception):
+class _StepNeeded(Exception):
     def __init__(self, step: dict[str, Any]) -> None:
         super().__init__(step["step"])
         self.step = step
 
 
-class _Logged(Tasks):
-    """Task files whose outcomes are in the log. It is read in the order in which the rounds ask for its entries, and
-    the addresses of nodes are remembered for the tasks that need them.
+class _LoggedTasks(Tasks):
+    """Replays the logged outcomes of task files in order, and keeps the node addresses for later steps.
 
-    :param record: says in the errors what was changed until then.
-    :param replay: ends with the log.
+    :param record: lets error messages say whether anything was changed.
+
+    :param replay: the replay of state accesses, which ends when the log does.
     """
 
     def __init__(self, log: Log, record: RunRecord, replay: Replay) -> None:
         self._log = log
         self._record = record
         self._replay = replay
-        self._read = 0
+        self._position = 0
         self._addresses: dict[str, str | None] = {}
 
     def discover(self, attempt: int, pause: float) -> Any:
-        """The listing of the source. It does not wait: the tasks do that."""
+        """Return the logged discovery. The role's tasks do the waiting for ``pause``."""
         return self._next(DISCOVER, attempt=attempt, pause=pause)["listing"]
 
     def list_nodes(self, desired: Sequence[Node], pause: float) -> Observation:
         self._addresses.update((node.name, node.address) for node in desired)
         entry = self._next(LIST, nodes=[node.as_dict() for node in desired], pause=pause)
         if entry.get("problem"):
-            raise RoundAborted(f"the tasks that list failed, {self._record.changed_clause}: {entry['problem']}")
+            raise RoundAborted(f"list_nodes_tasks failed, {self._record.changed_clause}: {entry['problem']}")
         try:
             return observation_of(entry.get("views"), entry.get("unreachable"), entry.get("down"), desired)
         except ValueError as error:
             raise RoundAborted(
-                f"the tasks that list said nothing usable, {self._record.changed_clause}: {error}"
+                f"list_nodes_tasks set invalid variables, {self._record.changed_clause}: {error}"
             ) from error
 
     def change(self, step: str, actions: Sequence[Action]) -> dict[Action, str | None]:
@@ -151,18 +151,18 @@ class _Logged(Tasks):
         }
 
     def _next(self, step: str, **details: Any) -> Mapping[str, Any]:
-        """The entry of the next step.
+        """Return the next log entry.
 
-        :raises _Needed: the tasks have not done that step yet.
+        :raises _StepNeeded: the tasks have not run this step yet.
         """
-        if self._read == MOST_STEPS:
-            raise RoundAborted(f"{MOST_STEPS} steps were made and it goes on: run again, and give fewer max_rounds")
-        if self._read == len(self._log):
-            needed = _Needed({"step": step, **details})
+        if self._position == MAX_STEPS:
+            raise RoundAborted(f"the run reached the limit of {MAX_STEPS} steps. Lower max_rounds and run again.")
+        if self._position == len(self._log):
+            needed = _StepNeeded({"step": step, **details})
             self._replay.ends_with(needed)
             raise needed
-        entry = self._log[self._read]
+        entry = self._log[self._position]
         if entry.get("step") != step:
-            raise ValueError(f"entry {self._read} of the log is {entry.get('step')!r} where {step!r} comes next")
-        self._read += 1
+            raise ValueError(f"entry {self._position} of the log is {entry.get('step')!r} but {step!r} was expected")
+        self._position += 1
         return entry

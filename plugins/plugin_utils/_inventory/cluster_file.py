@@ -30,9 +30,9 @@ from .source_options import PluginError, secrets_in
 FACTS_SPEC: dict[str, dict[str, Any]] = {
     key: {"type": "bool", "default": False} for key in ("reversible", "transitive")
 }
-"""The facts that a topology can declare for a cluster that task files read and change, as for driver ``exec``."""
+"""How a cluster that is managed by task files behaves. The keys mean the same as for the driver ``exec``."""
 
-_OF_THE_ROLE: dict[str, dict[str, Any]] = {
+_ROLE_OPTIONS: dict[str, dict[str, Any]] = {
     "connect_tasks": {"type": "str"},
     "disconnect_tasks": {"type": "str"},
     "duration": {"type": "str"},
@@ -50,62 +50,65 @@ _OF_THE_ROLE: dict[str, dict[str, Any]] = {
     "own_variables": {"type": "list", "elements": "str"},
     "watch": {"type": "str"},
 }
-_TASKS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
+_TASK_FILE_OPTIONS = ("list_nodes_tasks", "connect_tasks", "disconnect_tasks")
 TOPOLOGY_KEYS: dict[str, dict[str, Any]] = {
     **{key: option for key, option in TOPOLOGY_SPEC.items() if key != "topology"},
-    **_OF_THE_ROLE,
+    **_ROLE_OPTIONS,
 }
-"""The options of a topology in the file: those of the module ``membership``, and those that only the role has. What
-``config`` and ``driver_config`` may have depends on the strategy and the driver."""
-_OF_DRIVERS = ("driver", "driver_config", "policy", *CALLS)
+"""The options of a topology in an inventory file: those of the module ``membership`` and those of the role.
 
-_SWITCHES = ("fence", "mesh_only")
-"""The booleans that do not go with some other option."""
+The valid keys of ``config`` and ``driver_config`` depend on the strategy and the driver.
+"""
+_DRIVER_OPTIONS = ("driver", "driver_config", "policy", *CALLS)
+
+_CONFLICTING_BOOLEANS = ("fence", "mesh_only")
+"""Boolean options that conflict with other options, and so must be parsed before the conflict check."""
 _TEMPLATE = re.compile(r"\{[{%#]")
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
 # The path and the name are variables, not literals in the template, so that they are never evaluated.
-_FROM_FILE = (
+_READ_FROM_FILE = (
     "{{ lookup('ansible.builtin.file', topology_file)"
     " | selfheal.cluster.value_in_text(inventory_hostname, '%s', '%s') }}"
 )
-_LOCAL: dict[str, Any] = {
+_LOCAL_CONNECTION: dict[str, Any] = {
     "ansible_connection": trust_as_template("local"),
     "ansible_python_interpreter": trust_as_template("{{ ansible_playbook_python }}"),
 }
-_SHOWS_THE_PROBLEM = "{{ undef(hint=topology_problem) }}"
-TAKEN_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1")
-"""Names that have another meaning for Ansible than a topology's host."""
+_FAILING_TEMPLATE = "{{ undef(hint=topology_problem) }}"
+RESERVED_NAMES = ("all", "ungrouped", "topologies", "localhost", "127.0.0.1", "::1")
+"""Names that are reserved in an inventory and cannot be used for a topology."""
 
 
 def check_name(name: Any) -> None:
+    """Check that a topology's name is usable as a host name and in ``--limit``.
+
+    :raises PluginError: the name is invalid or reserved.
     """
-    :raises PluginError: the name cannot be a host's name that --limit selects.
-    """
-    if not isinstance(name, str) or not _NAME.fullmatch(name) or name in TAKEN_NAMES:
+    if not isinstance(name, str) or not _NAME.fullmatch(name) or name in RESERVED_NAMES:
         raise PluginError(
-            f"topology {name!r}: a topology's name is text of letters, digits, '_', '-' and '.', and none of"
-            f" {', '.join(TAKEN_NAMES)}"
+            f"topology {name!r}: the name must be a string of letters, digits, '_', '-' and '.', and must not be any of"
+            f" {', '.join(RESERVED_NAMES)}"
         )
 
 
 def check_keys(topology: str, options: Any) -> None:
-    """Check the names of the options, and the values that are not templates. Templates are checked where they are used.
+    """Check a topology's option names and its literal values. Templates are checked later, when they are resolved.
 
-    :raises PluginError: the topology is not a dictionary, or has an option that topologies, the chosen strategy or the
-        chosen driver do not have.
+    :raises PluginError: the topology is not a dictionary, or has an option that is unknown or that its strategy or
+    driver does not support.
     """
     if not isinstance(options, Mapping):
         raise PluginError(f"topology {topology!r}: is of type {native_type_name(options)}, not a dictionary of options")
     _check_keys(topology, "", options, TOPOLOGY_KEYS)
     for key, option in TOPOLOGY_KEYS.items():
         if option["type"] == "dict" and not _may_be_dictionary(options.get(key)):
-            # Without the value, which may be a secret
+            # Omit the value, which may be a secret.
             kind = native_type_name(options[key])
             raise PluginError(f"topology {topology!r}: {key}: is of type {kind}, not a dictionary of options", key)
     if "strategy" not in options:
         raise PluginError(f"topology {topology!r}: strategy: is required")
     try:
-        _check_chosen(options, _literals(options))
+        _check_strategy_and_driver(options, _literals(options))
     except OptionError as error:
         raise PluginError(f"topology {topology!r}: {error}", error.option) from None
     for key, option in TOPOLOGY_KEYS.items():
@@ -117,10 +120,12 @@ def _may_be_dictionary(value: Any) -> bool:
     return value is None or isinstance(value, Mapping) or (isinstance(value, str) and bool(_TEMPLATE.search(value)))
 
 
-def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
-    """
-    :param known: the options after :func:`_literals`.
-    :raises OptionError: the strategy or the driver does not have an option.
+def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
+    """Check the options that depend on the chosen strategy and driver.
+
+    :param known: the options as returned by :func:`_literals`.
+
+    :raises OptionError: the strategy or the driver does not support an option.
     """
     strategy = known["strategy"]
     if strategy is not None:
@@ -130,9 +135,9 @@ def _check_chosen(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
         watch_of(known["watch"])
     fail_on = known.get("fail_on") or ()
     fail_on_of([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
-    if any(options.get(key) for key in _TASKS):
-        check_taken("tasks in the place of a driver", tasks.OPTIONS, known)
-    elif any(options.get(key) for key in _OF_DRIVERS):
+    if any(options.get(key) for key in _TASK_FILE_OPTIONS):
+        check_taken("task files", tasks.OPTIONS, known)
+    elif any(options.get(key) for key in _DRIVER_OPTIONS):
         _check_driver(options, known)
 
 
@@ -150,59 +155,61 @@ def _keys(given: Any) -> list[str]:
 
 
 def _literals(value: Any, key: str = "") -> Any:
-    """
-    :returns: a copy with None in place of the values that Ansible resolves later: templates, and values from Vault.
-    """
+    """Return a copy with None in place of templates and Vault values, which Ansible resolves later."""
     if isinstance(value, Mapping):
         return {name: _literals(inner, name) for name, inner in value.items()}
     if isinstance(value, (list, tuple)):
         return [_literals(inner) for inner in value]
     if isinstance(value, (bool, int, float)) or (isinstance(value, str) and not _TEMPLATE.search(value)):
-        return boolean(value, strict=False) if key in _SWITCHES else value
+        return boolean(value, strict=False) if key in _CONFLICTING_BOOLEANS else value
     return None
 
 
 def _check_keys(topology: str, prefix: str, given: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     for key in given:
         if key not in known:
-            raise PluginError(f"topology {topology!r}: {prefix}{not_an_option(key, known, prefix)}", f"{prefix}{key}")
+            raise PluginError(
+                f"topology {topology!r}: {prefix}{unknown_option_message(key, known, prefix)}", f"{prefix}{key}"
+            )
 
 
-def not_an_option(key: Any, known: Collection[str], prefix: str = "") -> str:
-    """The message about an unknown key."""
+def unknown_option_message(key: Any, known: Collection[str], prefix: str = "") -> str:
+    """Return the error message for an unknown option, with a suggestion or the list of valid options."""
     hint = did_you_mean(str(key), known, prefix)
     return f"{key}: is not an option" + (hint or f" (the options: {', '.join(sorted(known))})")
 
 
 def check_one_file(topology: str, files: Sequence[str]) -> None:
-    """
-    :param files: the files that name the topology.
-    :raises PluginError: there are two, and it is ambiguous which one counts.
+    """Check that only one file defines the topology.
+
+    :raises PluginError: ``files`` has more than one entry.
     """
     if len(files) > 1:
         raise PluginError(
-            f"topology {topology!r}: is in two files, {' and '.join(files)}: rename one of them or take it out"
+            f"topology {topology!r}: is defined in two files, {' and '.join(files)}. Rename or remove one definition."
         )
 
 
 def check_top_level(given: Mapping[str, Any], known: Collection[str]) -> None:
-    """
-    :raises PluginError: the file has an option that the plugin does not have, or names no topology.
+    """Check the top-level keys of an inventory file.
+
+    :raises PluginError: the file has an unknown option or defines no topologies.
     """
     for key in given:
         # As in a Compose file, a key that begins with x- holds YAML anchors.
         if key not in known and not str(key).startswith("x-"):
-            raise PluginError(not_an_option(key, known), str(key))
+            raise PluginError(unknown_option_message(key, known), str(key))
     topologies = given.get("topologies")
     if not isinstance(topologies, Mapping):
-        raise PluginError("topologies: is required, a dictionary from name to options", "topologies")
+        raise PluginError("topologies: is required and must map each topology name to its options", "topologies")
     if not topologies:
-        raise PluginError("topologies: is empty, name at least one", "topologies")
+        raise PluginError("topologies: is empty. Define at least one topology.", "topologies")
 
 
 def check_filters(filters: list[dict[str, Any]]) -> None:
-    """
-    :raises PluginError: an entry of the option ``filters`` neither includes nor excludes.
+    """Check the inventory option ``filters``.
+
+    :raises PluginError: an entry does not have exactly one key, ``include`` or ``exclude``.
     """
     for entry in filters:
         if len(entry) != 1 or not set(entry) <= {"include", "exclude"}:
@@ -212,31 +219,30 @@ def check_filters(filters: list[dict[str, Any]]) -> None:
 def host_vars(
     path: str, topology: str, options: Mapping[str, Any], is_template: Callable[[Any], bool]
 ) -> dict[str, Any]:
-    """The variables of the topology's host.
+    """Return the variables of a topology's host.
 
-    Templates are passed on unresolved, so that a secret is only resolved when a task needs it. A secret in the clear is
-    replaced by a template that reads it from the file, since inventories are printed and exported.
+    Templates stay unresolved, so that a secret is resolved only when a task needs it. A plain-text secret is replaced
+    by a template that reads it from the file, because inventories get printed and exported.
     """
     given = {key: value for key, value in options.items() if value is not None}
-    variables = {**_LOCAL, "topology_directory": os.path.dirname(os.path.abspath(path))}
+    variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(os.path.abspath(path))}
     for (option, key), value in secrets_in(TOPOLOGY_SPEC, given):
         if isinstance(value, (str, int, float)) and not is_template(value):
-            given[option] = {**given[option], key: trust_as_template(_FROM_FILE % (option, key))}
+            given[option] = {**given[option], key: trust_as_template(_READ_FROM_FILE % (option, key))}
             variables["topology_file"] = path
     return {**variables, **{f"topology_{key}": value for key, value in given.items()}}
 
 
 def host_name(topology: str, node: str) -> str:
-    """The name of a node's host.
+    """Return the inventory host name for a node.
 
-    A colon separates patterns for Ansible, so that a pattern could not name a host with one. The same is true of ``[``
-    and ``]``, which enclose an IPv6 address before a port.
+    Colons become dashes and brackets are dropped, because an Ansible host pattern cannot match a name that has them.
     """
     return f"{topology}.{node.replace(':', '-').replace('[', '').replace(']', '')}"
 
 
-def filed_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
-    """Return the variables in ``host_vars`` for a name that no host has, which Ansible would not look for.
+def load_host_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
+    """Return the variables in ``host_vars`` for a name that is not a host, which Ansible would not load.
 
     :param path: the inventory file. The directories of the other inventories and of the playbooks are searched too.
     """
@@ -252,5 +258,5 @@ def filed_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
 
 
 def problem_vars(problem: str) -> dict[str, Any]:
-    """The variables of an invalid topology's host. Using it fails with the problem, not with a missing variable."""
-    return {**_LOCAL, "topology_problem": problem, "topology_strategy": trust_as_template(_SHOWS_THE_PROBLEM)}
+    """Return the variables of an invalid topology's host, which make any task that uses them fail with ``problem``."""
+    return {**_LOCAL_CONNECTION, "topology_problem": problem, "topology_strategy": trust_as_template(_FAILING_TEMPLATE)}

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with an inventory file: each mistake once, with its line.
+"""Collects the errors in an inventory file and prints each once, with its line number.
 
-Where a plugin raises, Ansible offers the file to its plugins ``yaml`` and ``ini`` next, and shows what they have
-against it too. So the problems are shown here and the file counts as read, unless Ansible is to fail where one cannot
-be read.
+If an inventory plugin raises, Ansible tries its ``yaml`` and ``ini`` plugins on the file and prints their errors too.
+So the errors are printed here and the file counts as parsed, unless Ansible is configured to fail on unparsed
+inventories.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from ansible.utils.display import Display
 
 from .source_options import PluginError
 
-_WITH_A_TABLE = frozenset(f"selfheal.cluster.{playbook}" for playbook in ("check", "converge", "status"))
+_REPORTING_PLAYBOOKS = frozenset(f"selfheal.cluster.{playbook}" for playbook in ("check", "converge", "status"))
 _MUST_FAIL = ("INVENTORY_ANY_UNPARSED_IS_FAILED", "INVENTORY_UNPARSED_IS_FAILED")
 _ONLY_LISTING = ("syntax", "listhosts", "listtasks", "listtags")
 
@@ -35,7 +35,7 @@ class InventoryProblems:
         self._texts: dict[str, bool] = {}
 
     def text(self, problem: Exception, topology: str | None = None) -> str:
-        """The problem with the file and the line that it is about, unless it names the file itself."""
+        """Return the error's message with the file name and line number appended, unless it already names the file."""
         if self._path in str(problem):
             return str(problem)
         keys = ["topologies", topology] if topology else []
@@ -44,30 +44,32 @@ class InventoryProblems:
         line = self._line_of(keys)
         return f"{problem} ({self._path}{f':{line}' if line else ''})"
 
-    def add(self, text: str, told_when_used: bool = False) -> None:
-        """
-        :param told_when_used: whoever uses the topology is told, too.
-        """
-        self._texts.setdefault(text, told_when_used)
+    def add(self, text: str, reported_on_use: bool = False) -> None:
+        """Record an error message.
 
-    def tell(self) -> None:
+        :param reported_on_use: whether any task that uses the topology also reports this error.
         """
-        :raises AnsibleParserError: Ansible is to fail where a file cannot be read.
+        self._texts.setdefault(text, reported_on_use)
+
+    def report(self) -> None:
+        """Print the recorded errors, except those that the playbook's final report will show.
+
+        :raises AnsibleParserError: Ansible is configured to fail on unparsed inventories.
         """
         if not self._texts:
             return
         if any(map(constants.config.get_config_value, _MUST_FAIL)):
             raise AnsibleParserError("; ".join(self._texts))
-        all_used = _ends_with_all_topologies()
-        for text, told_when_used in self._texts.items():
-            if not (told_when_used and all_used):
+        has_final_report = _playbooks_report_problems()
+        for text, reported_on_use in self._texts.items():
+            if not (reported_on_use and has_final_report):
                 Display().error(text)
 
     def _line_of(self, keys: Sequence[str]) -> int | None:
-        """The line of the last of these keys that is there."""
+        """Follow the path of keys as far as it exists in the file, and return the line number of the last key found."""
         node, line = self._content, None
         for key in keys:
-            found = _inside(node, key)
+            found = _find_child(node, key)
             if not found:
                 break
             line, node = found
@@ -78,11 +80,11 @@ class InventoryProblems:
         try:
             with Path(self._path).open(encoding="utf-8") as file:
                 return yaml.compose(file, yaml.SafeLoader)
-        except (OSError, ValueError, yaml.YAMLError):  # such as a file that is encrypted
+        except (OSError, ValueError, yaml.YAMLError):  # for example an encrypted file
             return None
 
 
-def _inside(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | None:
+def _find_child(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | None:
     if isinstance(node, yaml.MappingNode):
         return next(((name.start_mark.line + 1, value) for name, value in node.value if name.value == key), None)
     if isinstance(node, yaml.SequenceNode) and key.isdecimal() and int(key) < len(node.value):
@@ -91,8 +93,8 @@ def _inside(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | None:
     return None
 
 
-def _ends_with_all_topologies() -> bool:
-    """Whether this command runs playbooks of ours alone that end with what is wrong with each topology."""
+def _playbooks_report_problems() -> bool:
+    """Whether this command runs only playbooks of this collection that end with a report on every topology."""
     given = context.CLIARGS
     playbooks = given.get("args") or ()
-    return bool(playbooks) and _WITH_A_TABLE.issuperset(playbooks) and not any(map(given.get, _ONLY_LISTING))
+    return bool(playbooks) and _REPORTING_PLAYBOOKS.issuperset(playbooks) and not any(map(given.get, _ONLY_LISTING))

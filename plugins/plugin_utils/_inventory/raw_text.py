@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the text of an inventory file without Ansible's help, where a single value of it is needed."""
+"""Parses inventory files with plain PyYAML, for callers that need only a single value."""
 
 from __future__ import annotations
 
@@ -33,16 +33,14 @@ def is_cluster_file(path: str) -> bool:
 
 @lru_cache(maxsize=8)
 def content_of(text: str) -> Any:
-    """The file as it stands there, whatever it has at its top. Ansible's own loader takes ten times as long.
+    """Parse the text of an inventory file, or return None if it is not valid YAML.
 
-    Parsed once, by the inventory plugin: the forks that take a secret from the same text find it here. A file of a
-    thousand topologies would be parsed for each of them.
-
-    :returns: None for what is no YAML.
+    Ansible's own loader takes ten times as long. The result is cached when the inventory plugin parses the file, so
+    that forked workers that read a secret from it do not parse a large file again for each topology.
     """
     try:
-        return yaml.load(text, Loader=_FastLoader)  # noqa: S506 (a safe one)
-    except (yaml.YAMLError, ValueError):  # the latter for a date that no calendar has
+        return yaml.load(text, Loader=_FastLoader)  # noqa: S506 (a safe loader)
+    except (yaml.YAMLError, ValueError):  # ValueError: an impossible date
         return None
 
 
@@ -51,11 +49,11 @@ class VaultEncrypted(str):
 
 
 class TagLoader(yaml.SafeLoader):
-    """Knows Ansible's own tags, which values in the file may have."""
+    """A safe YAML loader that accepts Ansible's tags ``!vault`` and ``!unsafe``."""
 
 
 class _FastLoader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
-    """The same in C, whose errors are less exact."""
+    """The C version of ``TagLoader``. It is faster, but its error messages are less precise."""
 
 
 def _untagged(loader: Any, node: yaml.Node) -> Any:

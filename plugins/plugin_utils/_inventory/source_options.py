@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What all plugins of the control node share: from the user's options to a discovery, and errors without secrets."""
+"""Option validation, discovery and secret masking, shared by the plugins that run on the controller."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ T = TypeVar("T")
 
 
 class PluginError(Exception):
-    """One message for the user, which names the topology and holds no secret.
+    """An error for the user. Its message names the topology and contains no secrets.
 
-    ``option``: what it is about, such as ``config.nodes[0]``; empty where it is not about one option.
+    ``option`` is the path of the invalid option, such as ``config.nodes[0]``, or empty.
     """
 
     def __init__(self, text: str, option: str = "") -> None:
@@ -54,22 +54,22 @@ def checked(topology: str, spec: Spec, params: Mapping[str, Any]) -> dict[str, A
 
 
 def source_from(topology: str, params: Mapping[str, Any]) -> Source:
-    """The source of one topology.
+    """Validate a topology's discovery options and return its source.
 
-    :param params: ``strategy`` and ``config``, templated.
-    :raises PluginError: an option is unknown, missing, or has a value that the strategy does not take.
+    :param params: ``strategy`` and ``config``, with templates resolved.
+    :raises PluginError: an option is unknown, missing or invalid.
     """
     valid = checked(topology, DISCOVERY_SPEC, {**params, "topology": topology})
-    return _translated(topology, params, lambda: source_of(valid))
+    return _call_with_masked_errors(topology, params, lambda: source_of(valid))
 
 
 def discovery_from(source: Source) -> Discovery:
-    """Ask the source.
+    """Query the source and return the discovery.
 
-    :raises PluginError: it could not be read.
+    :raises PluginError: the discovery failed.
     """
     params = {"strategy": source.strategy, "config": source.config}
-    found = _translated(source.topology, params, lambda: discover(source))
+    found = _call_with_masked_errors(source.topology, params, lambda: discover(source))
     if found.status == FAILED:
         raise masked_error(source.topology, f"the discovery failed: {'; '.join(found.reasons)}", params)
     return found
@@ -85,12 +85,12 @@ def nodes_with_warnings(topology: str, discovery: Discovery) -> list[dict[str, A
 
 
 def plain(value: Any) -> Any:
-    """A copy without the marks that Ansible put on it, so that nothing in it is taken for a template later."""
+    """Return a copy without Ansible's data tags, so that nothing in it is evaluated as a template later."""
     return json.loads(json.dumps(value, default=str))
 
 
 def masked_error(topology: str, problem: str, params: Mapping[str, Any], option: str = "") -> PluginError:
-    """An error for the user, in which the secrets of ``params`` are masked."""
+    """Return an error for the user, with the secrets in ``params`` masked."""
     secrets = {str(value) for _path, value in secrets_in(DISCOVERY_SPEC, params) if value not in (None, "")}
     return PluginError(mask(f"topology {str(topology)!r}: {problem}", secrets), option)
 
@@ -98,7 +98,7 @@ def masked_error(topology: str, problem: str, params: Mapping[str, Any], option:
 def secrets_in(
     spec: Spec, params: Mapping[str, Any], path: tuple[str, ...] = ()
 ) -> Iterator[tuple[tuple[str, ...], Any]]:
-    """The path and the value of each option that the spec says is a secret."""
+    """Yield the path and value of each option that the spec marks as ``no_log``."""
     for key, option in spec.items():
         value = params.get(key)
         if value is not None and option.get("no_log"):
@@ -108,7 +108,7 @@ def secrets_in(
 
 
 def without_secrets(params: Mapping[str, Any]) -> dict[str, Any]:
-    """``strategy`` and ``config`` without the options that are secrets."""
+    """Return ``strategy`` and ``config`` without the secret options."""
     config = params.get("config")
     if isinstance(config, Mapping):
         secrets = {path[-1] for path, _value in secrets_in(DISCOVERY_SPEC, params)}
@@ -117,9 +117,9 @@ def without_secrets(params: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def digest_of(topology: str, params: Mapping[str, Any]) -> str:
-    """A digest of everything that the answer of the source depends on, except for the secrets.
+    """Return a hash of all settings that affect the discovery, for use as a cache key.
 
-    :param params: ``strategy`` and ``config``, templated and without secrets.
+    :param params: ``strategy`` and ``config``, with templates resolved and secrets removed.
     """
     request = [topology, params]
     if params["strategy"] == "kubernetes":
@@ -128,15 +128,15 @@ def digest_of(topology: str, params: Mapping[str, Any]) -> str:
 
 
 def _api_server(config: Mapping[str, Any]) -> Any:
-    """What a kubeconfig or the environment says of it; None if that is wrong, which the discovery reports."""
+    """Return the API server target from the kubeconfig or environment. If it is invalid, the discovery reports why."""
     try:
         return target_of(defaultdict(lambda: None, config))
     except (ClusterError, TypeError, ValueError):
         return None
 
 
-def _translated(topology: str, params: Mapping[str, Any], function: Callable[[], T]) -> T:
-    """Call the function, and translate each error into a masked one for the user."""
+def _call_with_masked_errors(topology: str, params: Mapping[str, Any], function: Callable[[], T]) -> T:
+    """Call the function, and convert any error into a ``PluginError`` with secrets masked."""
     option = ""
     try:
         return function()

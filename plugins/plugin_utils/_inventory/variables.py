@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds variables that are meant for a topology and that nothing reads, since their names are misspelt.
+"""Detects misspelt topology and role variables, which would otherwise be silently ignored.
 
-Only names are looked at: a value may be a secret, or a template that is expensive to resolve.
+Only names are checked. A value may be a secret, or a template that is expensive to resolve.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ...module_utils._config.values import list_of
 from ...module_utils._model.suggestions import SLIP, edits, nearest
 from .cluster_file import TOPOLOGY_KEYS
 
-OWN = "topology_own_variables"
+OWN_VARIABLES_OPTION = "topology_own_variables"
 
 TOPOLOGY = frozenset(
     {
@@ -46,7 +46,7 @@ _SCHEDULE = (
     *(f"awx_{word}" for word in _AWX),
     *(f"kubernetes_{word}" for word in _KUBERNETES),
 )
-WORDS: Mapping[str, frozenset[str]] = {
+ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
     "check": frozenset({"check_allow", "check_output"}),
     # Variables that task files and plays set for the role converge, or read from it.
     "converge": frozenset(
@@ -58,47 +58,52 @@ WORDS: Mapping[str, frozenset[str]] = {
     ),
     "schedule": frozenset(f"schedule_{word}" for word in _SCHEDULE),
 }
-"""The variables of each role that begin with its name, an ordinary word that other variables begin with too."""
+"""The known variables of each role or playbook, keyed by prefix. The user's own variables may share these prefixes."""
 
 _TOPOLOGY = "topology"
 _PREFIX = f"{_TOPOLOGY}_"
-_HUMP = re.compile(r"(?<=[a-z0-9])(?=[A-Z])")
+_CAMEL_CASE = re.compile(r"(?<=[a-z0-9])(?=[A-Z])")
 _NESTED_KEYS = {key: TOPOLOGY_KEYS[key]["options"] for key in ("policy", "config", "driver_config", "facts")}
 _DICTIONARIES = "|".join(key for key, option in TOPOLOGY_KEYS.items() if option["type"] == "dict")
-_INSIDE = re.compile(rf"(?P<option>{_DICTIONARIES})(?P<joint>[._])(?P<key>.+)")
-"""A key of an option, by a dotted path or in one word."""
+_NESTED_KEY = re.compile(rf"(?P<option>{_DICTIONARIES})(?P<joint>[._])(?P<key>.+)")
+"""Matches a nested key that is written as part of a variable name, such as ``policy.prune`` or ``policy_prune``."""
 
 
 def check_variables(subject: str, variables: Collection[str], own: Callable[[], Any] = list) -> str | None:
-    """Check the variables of a topology's host, and call :func:`warn_of_typos`.
+    """Check the variable names of a topology's host for typos, and call :func:`warn_of_typos`.
 
-    A near miss of a topology's variable is an error: ignoring ``topology_polcy`` could cost a member. Any other
-    ``topology_*`` belongs to the site.
+    A near miss of a topology variable is an error, because ignoring ``topology_polcy`` could remove a member. Any other
+    ``topology_*`` variable is assumed to be the user's own.
 
-    :param subject: what the message is about, such as ``topology 'chat'``.
+    :param subject: the start of the message, such as ``topology 'chat'``.
     :param variables: the names of all variables of the host.
-    :param own: returns the value of :data:`OWN`. It is only called if there is a suspicious variable.
-    :returns: the error, with a line for each variable; None if there is none.
+    :param own: returns the value of ``topology_own_variables``. It is called only if a variable looks misspelt.
+    :returns: the error message, with one line per variable, or None.
     """
     warn_of_typos(variables, own)
-    found = _not_own({name: _problem_of_topology(name) for name in variables if name not in TOPOLOGY}, own)
+    found = _without_own_variables(
+        {name: _topology_variable_error(name) for name in variables if name not in TOPOLOGY}, own
+    )
     if not found:
         return None
     head = (
-        f"{subject}: these variables are unknown, so they would be ignored; name your own in {OWN}, a list of patterns"
+        f"{subject}: these variables are unknown and would be ignored."
+        f" If they are your own, list them in {OWN_VARIABLES_OPTION}."
     )
     return "\n".join([head, *(f"{name}: {problem}" for name, problem in found.items())])
 
 
 def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> list[str]:
-    """Show a warning for each near miss of a variable in :data:`WORDS`, and return their names."""
-    found = _not_own({name: _typo_of_role(name) for name in variables}, own)
+    """Warn about each variable that looks like a misspelt role variable, and return their names."""
+    found = _without_own_variables({name: _typo_of_role(name) for name in variables}, own)
     for name, meant in found.items():
-        Display().warning(f"variable {name} is ignored: did you mean {meant}? If it is your own, name it in {OWN}")
+        Display().warning(
+            f"variable {name} is ignored: did you mean {meant}? If it is your own, list it in {OWN_VARIABLES_OPTION}"
+        )
     return list(found)
 
 
-def _not_own(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
+def _without_own_variables(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
     suspects = {name: finding for name, finding in findings.items() if finding}
     globs = _globs_of(own()) if suspects else []
     return {name: suspects[name] for name in sorted(suspects) if not any(fnmatchcase(name, glob) for glob in globs)}
@@ -107,72 +112,70 @@ def _not_own(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict
 def _typo_of_role(name: str) -> str | None:
     """Return the variable that was probably meant. Only the part after the role's name is compared."""
     word, _underscore, part = name.partition("_")
-    if word not in WORDS or not part or name in WORDS[word]:
+    if word not in ROLE_VARIABLES or not part or name in ROLE_VARIABLES[word]:
         return None
-    known = [one.partition("_")[2] for one in WORDS[word]]
+    known = [one.partition("_")[2] for one in ROLE_VARIABLES[word]]
     if word == "converge":
-        # Tasks register variables of their own, such as the plural of one of ours.
+        # Users' tasks register their own variables, whose names may be the plural of one of ours.
         known = [one for one in known if one != f"{part}s" and f"{one}s" != part]
     meant = _near_miss(part, known)
     return f"{word}_{meant}" if meant else None
 
 
-def _near_miss(part: str, known: Iterable[str], slips_left: int = SLIP) -> str | None:
+def _near_miss(part: str, known: Iterable[str], max_distance: int = SLIP) -> str | None:
     """Return the known word of which ``part`` is a typo.
 
     In a short word, one replaced letter often makes another ordinary word, such as ``code`` from ``mode``.
     """
-    most = max(1, min(SLIP, len(part) // 3))
-    if most == 1:
+    limit = max(1, min(SLIP, len(part) // 3))
+    if limit == 1:
         known = (one for one in known if len(one) != len(part) or sorted(one) == sorted(part))
-    return nearest(part, known, min(most, slips_left))
+    return nearest(part, known, min(limit, max_distance))
 
 
 @lru_cache(maxsize=1024)
-def _problem_of_topology(name: str) -> str | None:
-    """Return what is wrong with a variable that a topology does not have; None if it is not meant to be one."""
+def _topology_variable_error(name: str) -> str | None:
+    """Return the error for a name that looks like a misspelt topology variable, or None."""
     word = _first_word(name)
-    slips = _slips_in(word)
-    rest = _HUMP.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._") if slips <= SLIP else ""
+    distance = _distance_to_prefix(word)
+    rest = _CAMEL_CASE.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._") if distance <= SLIP else ""
     if not rest:
         return None
-    inside = _INSIDE.fullmatch(rest)
+    inside = _NESTED_KEY.fullmatch(rest)
     if inside and inside["joint"] == ".":
-        return _wrong_level(inside["option"], inside["key"])
+        return _nested_key_error(inside["option"], inside["key"])
     options = (*TOPOLOGY_KEYS, "directory", "name")
-    if meant := _near_miss(re.sub("ies$", "y", rest), options, SLIP - slips):
-        return f"is not a variable of a topology; did you mean {_PREFIX}{meant}?"
-    if slips:
+    if meant := _near_miss(re.sub("ies$", "y", rest), options, SLIP - distance):
+        return f"is not a topology variable; did you mean {_PREFIX}{meant}?"
+    if distance:
         return None
     for option, keys in _NESTED_KEYS.items():
         key = rest.removeprefix(f"{option}_")
-        # An ignored key of the policy can cost a member, so its near misses count too.
+        # An ignored policy key could cause a member to be removed, so near misses of policy keys count too.
         if meant := _near_miss(key, keys, SLIP if option == "policy" or key != rest else 0):
-            return _wrong_level(option, meant)
+            return _nested_key_error(option, meant)
     return None
 
 
-def _wrong_level(option: str, key: str) -> str:
+def _nested_key_error(option: str, key: str) -> str:
     return (
-        f"is not a variable of a topology, since {_PREFIX}{option} can only be given as a whole; did you mean the key "
-        f"{key} in the topology's file, or in {_PREFIX}{option} with all its other keys?"
+        f"is not a topology variable, because {_PREFIX}{option} can only be set as a whole. Set the key {key} in the "
+        f"inventory file, or in {_PREFIX}{option} together with all its other keys."
     )
 
 
 def _first_word(name: str) -> str:
-    """The part before the first separator, or ``topology`` if the name begins with it, even without a separator."""
+    """Return ``topology`` if the name starts with it, and otherwise the part before the first separator."""
     lower = name.lower()
     return _TOPOLOGY if lower.startswith(_TOPOLOGY) else lower.replace("-", "_").replace(".", "_").partition("_")[0]
 
 
 @lru_cache(maxsize=256)
-def _slips_in(word: str) -> int:
-    """Count the edits to ``topology``. The result is cached, since many names share a first word."""
+def _distance_to_prefix(word: str) -> int:
+    """Return the edit distance from the word to ``topology``. It is cached, since many names share a first word."""
     return edits(word, _TOPOLOGY)
 
 
 def _globs_of(value: Any) -> list[str]:
-    """
-    :param value: a list, or a text with commas from the command line.
-    """
+    """Return the patterns in a list, or in a comma-separated string from the command line."""
     return list_of(map(str, value if isinstance(value, (list, tuple)) else [value or ""]))

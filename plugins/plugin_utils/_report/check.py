@@ -17,55 +17,55 @@ from .reading import TopologyReading, by_name
 from .table import TableLine, nodes_of
 from .words import BAD, GOOD, WARN, sentence_of, status_of
 
-OK, NOT_WHOLE, UNTOLD = 0, 2, 4
-"""The exit codes, which are Ansible's own: 2 for failed hosts, 4 for unreachable ones, and 4 wins."""
-_LEVELS = {OK: GOOD, NOT_WHOLE: WARN, UNTOLD: BAD}
-_LONGEST = 500
+OK, NOT_WHOLE, UNDETERMINED = 0, 2, 4
+"""The exit codes. Ansible exits with 2 if a host failed and with 4 if a host is unreachable, which takes precedence."""
+_LEVELS = {OK: GOOD, NOT_WHOLE: WARN, UNDETERMINED: BAD}
+_MAX_LINE_LENGTH = 500
 
 
 def code_of(reading: TopologyReading, allow: Collection[str] = ()) -> int:
-    """The exit code of one topology.
+    """Return the exit code for one topology.
 
-    :param allow: the verdicts that count as whole.
+    :param allow: the verdicts to accept in addition to ``whole``.
     """
     if reading.host_unreachable or not reading.verdict:
-        return UNTOLD
+        return UNDETERMINED
     if reading.verdict in allow:
         return OK
     if reading.verdict in STATE_UNKNOWN or (reading.failure and not reading.failed_on):
-        return UNTOLD
+        return UNDETERMINED
     return OK if reading.verdict == Verdict.WHOLE else NOT_WHOLE
 
 
 def line_of(reading: TopologyReading) -> str:
-    """The topology, its verdict and the nodes at fault, with as many of the causes as fit."""
+    """Return one line with the topology, its verdict, the affected nodes, and the causes if they fit."""
     start = f"{reading.topology}: {status_of(reading).label}: "
     line = printable(start + sentence_of(reading))
-    if len(line) > _LONGEST:
-        return clipped(printable(start + sentence_of(reading, with_causes=False)), _LONGEST)
+    if len(line) > _MAX_LINE_LENGTH:
+        return clipped(printable(start + sentence_of(reading, with_causes=False)), _MAX_LINE_LENGTH)
     why = printable("; ".join(finding.text for finding in reasons(reading)))
     longer = f"{line} Cause: {why}."
-    return longer if why and len(longer) <= _LONGEST else line
+    return longer if why and len(longer) <= _MAX_LINE_LENGTH else line
 
 
 def check_lines(readings: Sequence[TopologyReading], allow: Collection[str] = ()) -> list[TableLine]:
-    """A line a topology, in the natural order of their names."""
+    """Return one line per topology, sorted naturally by name."""
     return [TableLine(line_of(reading), _LEVELS[code_of(reading, allow)]) for reading in by_name(readings)]
 
 
 def document(readings: Sequence[TopologyReading], allow: Collection[str], time: str) -> str:
-    """The same as JSON: ``code`` of the whole run, and for each topology what its line is made of."""
+    """Return the check's outcome as JSON, with the overall exit ``code`` and the details of each topology."""
     ordered = by_name(readings)
     codes = [code_of(reading, allow) for reading in ordered]
     content = {
         "time": time,
         "code": max(codes, default=OK),
-        "topologies": {reading.topology: _of(reading, code) for reading, code in zip(ordered, codes)},
+        "topologies": {reading.topology: _topology_entry(reading, code) for reading, code in zip(ordered, codes)},
     }
     return f"{json.dumps(content, indent=2)}\n"
 
 
-def _of(reading: TopologyReading, code: int) -> dict[str, Any]:
+def _topology_entry(reading: TopologyReading, code: int) -> dict[str, Any]:
     nodes = nodes_of(reading)
     return {
         "code": code,

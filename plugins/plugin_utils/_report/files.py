@@ -14,27 +14,30 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-_MOST_DIFF = 100_000
+_MAX_DIFF_LENGTH = 100_000
 
 
 @dataclass(frozen=True)
 class ReportFile:
-    """A file to write. ``timeless`` removes the parts of a text that differ in each run, such as times."""
+    """A file to write. ``without_timestamps`` removes the parts of a text that differ in each run, such as times."""
 
     path: Path
     text: str
     mode: int
-    timeless: Callable[[str], str]
+    without_timestamps: Callable[[str], str]
 
     def write(self, check_mode: bool) -> tuple[bool, dict[str, Any]]:
-        """Write the file even if only its times change, since they have to be those of this run.
+        """Write the file, even if only its timestamps differ, so that they show the latest run.
 
-        :returns: whether more than times changed, or would in check mode; and the diff of that.
-        :raises OSError: it cannot be written. An existing file stays as it was.
+        :returns: whether anything other than timestamps changed (or would change, in check mode), and the diff.
+
+        :raises OSError: the file cannot be written. An existing file is left intact.
         """
         path = Path(os.path.realpath(self.path))
         before, mode = _read(path)
-        changed = before is None or mode != self.mode or self.timeless(before) != self.timeless(self.text)
+        changed = (
+            before is None or mode != self.mode or self.without_timestamps(before) != self.without_timestamps(self.text)
+        )
         if not check_mode:
             self._replace(path)
         return changed, _diff(str(self.path), before or "", self.text) if changed else {}
@@ -54,8 +57,9 @@ class ReportFile:
 
 
 def _read(path: Path) -> tuple[str | None, int]:
-    """
-    :raises OSError: it exists and cannot be read.
+    """Return the file's text and mode, or ``(None, 0)`` if it does not exist.
+
+    :raises OSError: the file exists but cannot be read.
     """
     try:
         with path.open("rb") as file:
@@ -66,11 +70,16 @@ def _read(path: Path) -> tuple[str | None, int]:
 
 
 def _encoded(text: str) -> bytes:
-    """The text in UTF-8. Names can contain surrogates, as file names in Python do."""
+    """Encode text as UTF-8, and escape the lone surrogates that node names may contain."""
     return text.encode(errors="backslashreplace")
 
 
 def _diff(path: str, before: str, after: str) -> dict[str, Any]:
-    if max(len(before), len(after)) > _MOST_DIFF:
-        return {"before_header": path, "after_header": path, "src_larger": _MOST_DIFF, "dst_larger": _MOST_DIFF}
+    if max(len(before), len(after)) > _MAX_DIFF_LENGTH:
+        return {
+            "before_header": path,
+            "after_header": path,
+            "src_larger": _MAX_DIFF_LENGTH,
+            "dst_larger": _MAX_DIFF_LENGTH,
+        }
     return {"before_header": path, "after_header": path, "before": before, "after": after}

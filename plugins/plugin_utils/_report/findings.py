@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with a topology: refusals, unreachable nodes and reasons, each worded once for all outputs."""
+"""The messages about a topology's refusals, unreachable nodes and discovery problems, shared by all outputs."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from ...module_utils._results.causes import causes
 from ...module_utils._results.findings import PARTIAL_DISCOVERY
 from .markup import readable
 from .reading import ActionRow, TopologyReading
-from .words import because
+from .words import describe_reason
 
 
 class Finding(NamedTuple):
-    """``fact`` is the part of ``text`` that an output must contain in order to cover the finding."""
+    """One problem to report. An output that contains ``fact``, the key part of ``text``, has reported it."""
 
     text: str
     fact: str
@@ -31,7 +31,7 @@ def unreachable(reading: TopologyReading) -> Iterator[Finding]:
 
 
 def refusals(reading: TopologyReading) -> Iterator[Finding]:
-    """Yield each cause of a refusal with its nodes, except that a node to connect is unreachable."""
+    """Yield one finding per refusal cause. Skip connects to unreachable nodes, which are reported separately."""
     changed = {(row.action, row.operation, row.node) for row in reading.done}
     groups: dict[tuple[ActionRow, bool], set[str]] = {}
     for row in reading.refused:
@@ -52,20 +52,20 @@ def refusals(reading: TopologyReading) -> Iterator[Finding]:
 
 
 def explanation(row: ActionRow, reading: TopologyReading) -> str:
-    """Return the reason of an action with its own detail, or with the general one if that detail is shown elsewhere."""
+    """Return an action's reason code with its detail, or with the generic explanation if the detail is redundant."""
     if not row.detail or row.detail == reading.paused or row.detail in reading.reasons:
-        return because(row.reason)
+        return describe_reason(row.reason)
     return f"{row.reason}: {row.detail}"
 
 
 def reasons(reading: TopologyReading) -> Iterator[Finding]:
-    """Yield why the discovery is partial or the cluster is in doubt, unless the failure of the run includes it."""
+    """Yield a finding for each entry of ``reasons`` that the run's error message does not already contain."""
     for number, reason in enumerate(one for one in reading.reasons if one not in reading.failure):
         yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if reading.status == "partial" and not number else reason, reason)
 
 
-def left_out(reading: TopologyReading, shown: str) -> Iterator[str]:
-    """Yield a warning for each finding that the text ``shown`` lacks, or has only in part."""
+def omitted_findings(reading: TopologyReading, shown: str) -> Iterator[str]:
+    """Yield a warning for each finding that the output ``shown`` omits or truncates."""
     words = " ".join(shown.split())
 
     def lacking(findings: Iterator[Finding]) -> list[str]:

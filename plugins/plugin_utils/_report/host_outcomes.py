@@ -9,13 +9,13 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from .._inventory.inert import inert
-from .check import OK, UNTOLD, code_of
+from .check import OK, UNDETERMINED, code_of
 from .reading import TopologyReading, by_name, reading
 from .words import RUN_FAILED, status_of
 
 
 def readings_of(hosts: Iterable[str], hostvars: Any) -> list[TopologyReading]:
-    """Return the outcomes of those hosts that were worked on."""
+    """Return the outcome of each host that the last run included."""
     return [one for host in hosts if (one := reading_of(host, hostvars.raw_get(host)))]
 
 
@@ -31,16 +31,16 @@ def reading_of(host: str, variables: Mapping[str, Any]) -> TopologyReading | Non
 
 
 def failure_of(one: TopologyReading, allow: Collection[str] | None) -> dict[str, Any]:
-    """Return the result with which the topology's host fails, which is empty if it does not.
+    """Return the task result that fails the topology's host, or an empty dictionary if the host should not fail.
 
-    :param allow: for a check, the verdicts that count as whole. None fails only the runs that failed.
+    :param allow: for a check, the verdicts to accept in addition to ``whole``. With None, only failed runs fail.
     """
     status = status_of(one)
     if allow is None:
         fails, is_unknown = bool(one.failure), one.host_unreachable
         message = f"topology {one.topology!r}: {'' if status == RUN_FAILED else f'{status.label}, and '}the run failed"
     else:
-        fails, is_unknown = code_of(one, allow) != OK, code_of(one, allow) == UNTOLD
+        fails, is_unknown = code_of(one, allow) != OK, code_of(one, allow) == UNDETERMINED
         message = f"{one.topology}: {status.label}"
     # "shown" tells the callback summary that the cause is already printed.
     return {"unreachable" if is_unknown else "failed": True, "shown": True, "msg": message} if fails else {}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The legend of a picture: the lines and shapes that occur in it, and no others."""
+"""The legend of a graph or matrix on the status page, limited to the symbols that are drawn."""
 
 from __future__ import annotations
 
@@ -16,15 +16,15 @@ from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyReading
 
 _LINKS = {
     BOTH: "linked",
-    ONE_END: "only one end lists it",
+    ONE_END: "only one end lists the link",
     NONE: "missing link",
-    UNKNOWN: "not known: neither end answers",
+    UNKNOWN: "unknown: neither end responds",
 }
 _CELL_TOPS = {BOTH: (1, 12), ONE_END: (4, 6), NONE: (6, 3), UNKNOWN: (6, 1.5)}
 
 
 class LegendItem(NamedTuple):
-    """``shape`` is drawn in a box of ``width``."""
+    """One legend entry. ``shape`` is its SVG symbol, drawn in a box that is ``width`` wide."""
 
     text: str
     shape: Markup | None = None
@@ -32,11 +32,11 @@ class LegendItem(NamedTuple):
 
 
 def legend(reading: TopologyReading, small: bool) -> Iterator[LegendItem]:
-    return _of_graph(reading) if small else _of_matrix()
+    return _graph_legend(reading) if small else _matrix_legend()
 
 
-def _of_graph(reading: TopologyReading) -> Iterator[LegendItem]:
-    kinds = graph.kinds_inside(reading)
+def _graph_legend(reading: TopologyReading) -> Iterator[LegendItem]:
+    kinds = graph.link_states_in_islands(reading)
     for kind in (BOTH, ONE_END, NONE):
         if kind in kinds and (kind != NONE or graph.draws_missing(reading)):
             yield LegendItem(_LINKS[kind], element("path", d="M1 7H27", class_=f"link {kind}"), 28)
@@ -45,12 +45,12 @@ def _of_graph(reading: TopologyReading) -> Iterator[LegendItem]:
     if reading.undesired:
         yield LegendItem("not desired", element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
     if reading.unreachable or reading.unseen:
-        yield LegendItem("gave no answer", element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
+        yield LegendItem("unreachable", element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
     if not graph.draws_missing(reading):
-        yield LegendItem("missing links inside islands are too many to be drawn, and are counted above")
+        yield LegendItem("too many links are missing inside islands to draw; see the count above")
 
 
-def _of_matrix() -> Iterator[LegendItem]:
+def _matrix_legend() -> Iterator[LegendItem]:
     for kind, (top, height) in _CELL_TOPS.items():
         yield LegendItem(_LINKS[kind], element("path", d=f"M1 {top}h12v{height}h-12z", class_=f"cell {kind} i0"), 14)
-    yield LegendItem("a frame is an island; rows and columns are in the same order")
+    yield LegendItem("each frame is an island; rows and columns are in the same order")

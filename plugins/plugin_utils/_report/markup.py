@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Text that is safe to show, and the elements of pictures, in which it is escaped unless it was made here."""
+"""Helpers that escape untrusted text and build SVG elements for the status page."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ _INVISIBLE = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
 
 
 def element(name: str, /, *children: object, **attributes: object) -> Markup:
-    """``element("text", "a < b", class_="x")``. An attribute that is None is left out.
+    """Return an element with escaped content, for example ``element("text", "a < b", class_="x")``.
 
-    ``class_`` is ``class`` and ``aria_label`` is ``aria-label``. Plain text is escaped, and its invisible characters
-    are written out.
+    ``class_`` becomes ``class`` and ``aria_label`` becomes ``aria-label``. An attribute that is None is omitted. Plain
+    text is escaped, and its invisible characters are shown as escape sequences.
     """
     opening = "".join(
         f' {key.rstrip("_").replace("_", "-")}="{_safe(value)}"'
@@ -27,12 +27,12 @@ def element(name: str, /, *children: object, **attributes: object) -> Markup:
     return Markup(f"<{name}{opening}>{inner}</{name}>")  # noqa: S704
 
 
-def clipped(text: str, most: int) -> str:
-    return text if len(text) <= most else f"{text[: most - 1]}…"
+def clipped(text: str, max_length: int) -> str:
+    return text if len(text) <= max_length else f"{text[: max_length - 1]}…"
 
 
 def visible(text: str) -> str:
-    """The text with all invisible and formatting characters written out."""
+    """Replace each invisible or formatting character with a visible escape sequence."""
     if text.isascii() and text.isprintable():
         return text
     return "".join(_visible(character) for character in text)
@@ -51,5 +51,5 @@ def _safe(value: object) -> Markup:
 
 
 def readable(time: str) -> str:
-    """A time of a result for people."""
+    """Format an ISO 8601 time from a result as ``2026-11-22 14:03:07 UTC``."""
     return time.replace("T", " ").replace("Z", " UTC")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A mesh as an adjacency matrix, for more nodes than a graph can show."""
+"""Draws a cluster's links as an adjacency matrix, for clusters that are too large for a graph."""
 
 from __future__ import annotations
 
@@ -14,30 +14,30 @@ from .markup import element
 from .mesh_drawing import colour, description
 from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyReading
 
-MOST_NODES = 1000
-_MOST_RUNS = 40_000
+MAX_NODES = 1000
+_MAX_RUNS = 40_000
 _LEFT = 34.0
-_SIDES = ((60, 12.0), (120, 7.5), (250, 5.0), (500, 3.0), (MOST_NODES, 1.5))
+_CELL_SIZES = ((60, 12.0), (120, 7.5), (250, 5.0), (500, 3.0), (MAX_NODES, 1.5))
 _STEPS = (1, 5, 10, 50, 100)
-_ROOM_OF_A_ROW, _ROOM_OF_A_COLUMN = 11, 26
-"""What a number takes, downwards and across."""
-_HEIGHT_OF = {BOTH: 0.88, ONE_END: 0.6, NONE: 0.34, UNKNOWN: 0.15}
-"""The height of a cell: the worse, the thinner, so that marks can be distinguished without colour."""
+_ROW_LABEL_HEIGHT, _COLUMN_LABEL_WIDTH = 11, 26
+"""The height that a row number needs, and the width that a column number needs."""
+_CELL_HEIGHTS = {BOTH: 0.88, ONE_END: 0.6, NONE: 0.34, UNKNOWN: 0.15}
+"""The relative height of a cell by link state. Worse states are thinner, so they differ even without colour."""
 
 _Run = tuple[int, int, int, str]
 
 
 def matrix(reading: TopologyReading) -> Markup | None:
-    """Rows and columns in the order of the islands; None if there are too many nodes, or too much to draw."""
+    """Return the matrix as SVG, ordered by island, or None if it has too many nodes or cell runs to draw."""
     names = reading.order
     runs: list[_Run] = []
-    if len(names) > MOST_NODES:
+    if len(names) > MAX_NODES:
         return None
     for run in _runs(reading):
         runs.append(run)
-        if len(runs) > _MOST_RUNS:
+        if len(runs) > _MAX_RUNS:
             return None
-    side = next(side for most, side in _SIDES if len(names) <= most)
+    side = next(side for most, side in _CELL_SIZES if len(names) <= most)
     width = _LEFT + side * len(names) + 2
     return element(
         "svg",
@@ -55,7 +55,7 @@ def matrix(reading: TopologyReading) -> Markup | None:
 
 
 def _runs(reading: TopologyReading) -> Iterator[_Run]:
-    """Row, column, length and mark of each run of equal marks in a row."""
+    """Yield ``(row, column, length, state)`` for each run of adjacent cells with the same link state."""
     island_of = {name: place for place, island in enumerate(reading.islands) for name in island}
     for row, one in enumerate(reading.order):
         peers = frozenset(reading.islands[island_of[one]]) if one in island_of else frozenset()
@@ -68,10 +68,10 @@ def _runs(reading: TopologyReading) -> Iterator[_Run]:
             column += length
 
 
-def _row(reading: TopologyReading, one: str, missed: frozenset[str]) -> Iterator[str]:
-    """The marks of a row, as by :meth:`TopologyReading.mark`, but fast enough for a million.
+def _row(reading: TopologyReading, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
+    """Yield the link states of one row. This inlines :meth:`TopologyReading.mark`, to handle a million cells.
 
-    :param missed: the peers to which a missing link is marked: the desired nodes of the same island.
+    :param missed: the peers whose link counts as missing if absent, namely the desired nodes of the same island.
     """
     own, views = reading.views.get(one), reading.views
     for other in reading.order:
@@ -82,13 +82,13 @@ def _row(reading: TopologyReading, one: str, missed: frozenset[str]) -> Iterator
             yield UNKNOWN
         elif own is None or theirs is None:
             listed = other in own if own is not None else theirs is not None and one in theirs
-            yield BOTH if listed else NONE if other in missed else ""
+            yield BOTH if listed else NONE if other in expected_peers else ""
         elif other in own:
             yield BOTH if one in theirs else ONE_END
         elif one in theirs:
             yield ONE_END
         else:
-            yield NONE if other in missed else ""
+            yield NONE if other in expected_peers else ""
 
 
 def _cells(reading: TopologyReading, runs: list[_Run], side: float) -> Iterator[Markup]:
@@ -96,7 +96,7 @@ def _cells(reading: TopologyReading, runs: list[_Run], side: float) -> Iterator[
     colours += [colour(0)] * len(reading.unseen)
     paths: dict[str, list[str]] = {}
     for row, column, length, mark in runs:
-        share, width = _HEIGHT_OF[mark], _round(length * side)
+        share, width = _CELL_HEIGHTS[mark], _round(length * side)
         top = _round(_LEFT + (row + (1 - share) / 2) * side)
         d = f"M{_round(_LEFT + column * side)} {top}h{width}v{_round(side * share)}h-{width}z"
         paths.setdefault(f"cell {mark} {colours[row]}", []).append(d)
@@ -114,8 +114,8 @@ def _blocks(reading: TopologyReading, side: float) -> Iterator[Markup]:
 
 
 def _numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
-    """As many numbers of rows, with the names as tooltips, and of columns as there is room for."""
-    down, across = _step(side, _ROOM_OF_A_ROW), _step(side, _ROOM_OF_A_COLUMN)
+    """Yield as many row and column numbers as fit. Row numbers have the node's name as a tooltip."""
+    down, across = _step(side, _ROW_LABEL_HEIGHT), _step(side, _COLUMN_LABEL_WIDTH)
     for number, name in enumerate(names, start=1):
         at = _LEFT + (number - 0.5) * side
         if number == 1 or number % down == 0:
@@ -125,9 +125,9 @@ def _numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
             yield element("text", number, x=_round(at), y=_round(_LEFT - 6), class_="column")
 
 
-def _step(side: float, room: float) -> int:
-    """Every how many rows or columns have a number. The first one has one too, which the next must not touch."""
-    return next(step for step in _STEPS if max(step - 1, 1) * side >= room)
+def _step(side: float, label_size: float) -> int:
+    """Return the interval between numbered rows or columns at which no label overlaps, including the first one."""
+    return next(step for step in _STEPS if max(step - 1, 1) * side >= label_size)
 
 
 def _round(number: float) -> str:

@@ -20,7 +20,7 @@ _HEADINGS = (NAME, ID, ROLE, STATE, "Version", ENDPOINT, "DB size", TERM, INDEX,
 
 
 class MemberRow(NamedTuple):
-    """``cells`` maps a heading to a text. A value that is unknown has no cell."""
+    """One row of the member list. ``cells`` maps each heading to its text and omits unknown values."""
 
     cells: dict[str, str]
     level: str
@@ -31,7 +31,7 @@ def member_rows(reading: TopologyReading, table: MemberList) -> list[MemberRow]:
     rows = [_row(member, reading) for member in table.members]
     for name in reading.outsiders:
         note = "unreachable" if name in reading.unreachable else ""
-        rows.append(MemberRow(_known({NAME: name, STATE: "not a member", NOTE: note}), WARN))
+        rows.append(MemberRow(_known_cells({NAME: name, STATE: "not a member", NOTE: note}), WARN))
     return rows
 
 
@@ -41,7 +41,7 @@ def headings_of(rows: list[MemberRow]) -> list[str]:
 
 
 def _state(member: Member, reading: TopologyReading) -> tuple[str, str]:
-    """Return the member's state in words, and its level."""
+    """Return the label for the member's state, and its severity level."""
     is_cut_off = member.state == SILENT and member.name in reading.views
     state = "cut off" if is_cut_off else STATE_WORDS.get(member.state, member.state)
     if member.state == RUNS and member.votes:
@@ -65,10 +65,10 @@ def _row(member: Member, reading: TopologyReading) -> MemberRow:
         _holdings(member),
         ", ".join(_notes(member, reading)),
     )
-    return MemberRow(_known(dict(zip(_HEADINGS, values))), level)
+    return MemberRow(_known_cells(dict(zip(_HEADINGS, values))), level)
 
 
-def _known(cells: dict[str, object]) -> dict[str, str]:
+def _known_cells(cells: dict[str, object]) -> dict[str, str]:
     return {heading: str(value) for heading, value in cells.items() if value not in (None, "")}
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A mesh as a graph, for few enough nodes to follow the lines."""
+"""Draws a small cluster's links as an SVG graph."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from .markup import element
 from .reading import BOTH, NONE, ONE_END, TopologyReading
 from .words import count
 
-MOST_NODES = 40
-"""With more than these, the matrix is clearer."""
+MAX_NODES = 40
+"""Above this number of nodes, the matrix is easier to read than the graph."""
 COLOURS = 6
-"""The number of colours of islands; each island is also identified by its number and its place."""
+"""The number of island colours. Islands are also identified by number and position."""
 
 HEAL = "heal"
-"""The kind of line for a link that would be made."""
+"""The line style for a link that the plan would create."""
 
-_MOST_MISSING = 80
+_MAX_MISSING_LINKS = 80
 _ZOOM = 1.25
 
 
 def graph(reading: TopologyReading) -> Markup:
-    """Nodes by their numbers on the page, links, islands in hulls, and what would be connected."""
+    """Return an SVG graph of the numbered nodes, their links and islands, and the planned connects."""
     plan = layout([len(island) for island in reading.islands], len(reading.unseen))
     points = _points(reading, plan)
     return element(
@@ -47,21 +47,21 @@ def graph(reading: TopologyReading) -> Markup:
 
 
 def description(reading: TopologyReading) -> str:
-    """A text for readers who cannot see the picture; the list next to it has the details."""
+    """Return the graph's alternative text for screen readers. The node list beside the graph has the details."""
     parts = [f"island {number}: {count(island, 'node')}" for number, island in enumerate(reading.islands, start=1)]
     if reading.unseen:
         parts.append(f"{count(reading.unseen, 'node')} in no island")
     return f"The mesh of {count(reading.order, 'node')}. {'; '.join(parts)}."
 
 
-def kinds_inside(reading: TopologyReading) -> frozenset[str]:
-    """The marks of the links that are drawn."""
-    return frozenset(kind for kind, pairs in _inside(reading).items() if pairs)
+def link_states_in_islands(reading: TopologyReading) -> frozenset[str]:
+    """Return the link states that occur inside islands."""
+    return frozenset(kind for kind, pairs in _links_by_state(reading).items() if pairs)
 
 
 def draws_missing(reading: TopologyReading) -> bool:
-    """Whether each missing link inside an island has a line of its own; thousands would hide the mesh."""
-    return len(_inside(reading)[NONE]) <= _MOST_MISSING
+    """Whether few enough links are missing inside islands to draw each one without hiding the graph."""
+    return len(_links_by_state(reading)[NONE]) <= _MAX_MISSING_LINKS
 
 
 def _points(reading: TopologyReading, plan: Layout) -> dict[str, Point]:
@@ -80,7 +80,7 @@ def _hulls(plan: Layout) -> Markup:
 
 
 def _labels(plan: Layout) -> Markup:
-    """Above the links, which are interrupted around the letters."""
+    """Return the island labels. They are drawn over the links, with an outline that keeps them readable."""
     labels = [(f"island {number}", island.label) for number, island in enumerate(plan.islands, start=1)]
     if plan.apart:
         labels.append(("in no island", Point(plan.width / 2, plan.apart_top + 11)))
@@ -88,7 +88,7 @@ def _labels(plan: Layout) -> Markup:
     return element("g", *texts)
 
 
-def _inside(reading: TopologyReading) -> dict[str, list[tuple[str, str]]]:
+def _links_by_state(reading: TopologyReading) -> dict[str, list[tuple[str, str]]]:
     pairs: dict[str, list[tuple[str, str]]] = {BOTH: [], ONE_END: [], NONE: []}
     for island in reading.islands:
         for one, other in combinations(island, 2):
@@ -99,7 +99,7 @@ def _inside(reading: TopologyReading) -> dict[str, list[tuple[str, str]]]:
 
 
 def _links(reading: TopologyReading, points: dict[str, Point]) -> Iterator[Markup]:
-    pairs = _inside(reading)
+    pairs = _links_by_state(reading)
     if not draws_missing(reading):
         pairs[NONE] = []
     planned = [(line.observer, line.node) for line in reading.plan or () if line.action == "connect"]
@@ -120,7 +120,7 @@ def _line(one: Point, other: Point) -> str:
 
 
 def _node(reading: TopologyReading, number: int, name: str, point: Point) -> Markup:
-    """The shape of a node: a disc if it is desired, else a diamond; dashed if it gave no answer."""
+    """Draw a node as a disc if it is desired, or else as a diamond. The outline is dashed if it is unreachable."""
     x, y = _round(point.x), _round(point.y)
     place = next((at for at, island in enumerate(reading.islands, start=1) if name in island), 0)
     classes = f"node {colour(place)}{' dark' if name in reading.unreachable or not place else ''}"
@@ -139,7 +139,7 @@ def _node(reading: TopologyReading, number: int, name: str, point: Point) -> Mar
 
 
 def colour(island: int) -> str:
-    """The CSS class with the colour of an island, from 1; 0 stands for no island."""
+    """Return the CSS class for the colour of an island. Islands count from 1, and 0 means no island."""
     return f"i{(island - 1) % COLOURS}" if island else "i"
 
 

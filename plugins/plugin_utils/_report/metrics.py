@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Metrics in Prometheus' text format. An unknown value has no sample: a 0 would mean that there is nothing."""
+"""Formats results as Prometheus metrics. An unknown value gets no sample, because 0 would be misleading."""
 
 from __future__ import annotations
 
@@ -27,25 +27,25 @@ class _Sample(NamedTuple):
 
 _HELP = {
     "failed": "1 if the run for this topology failed, else 0.",
-    "converged": "1 if nothing keeps the cluster from being called whole, 0 if something does or if nothing is known.",
-    "verdict": "1 for the verdict of the last run, 0 for the others; none if the run ended before it saw the cluster.",
-    "discovery_status": "1 for the status that the last discovery had, 0 for the others.",
+    "converged": "1 if the cluster is whole, 0 if it is not or if its state is unknown.",
+    "verdict": "1 for the last run's verdict, 0 for the others. Absent if the run ended before reading the cluster.",
+    "discovery_status": "1 for the status of the last discovery, 0 for the others.",
     "desired_nodes": "Nodes that should be in the cluster.",
-    "actual_nodes": "Members that answered or are listed by one that did.",
+    "actual_nodes": "Members that responded or are listed by a member that responded.",
     "islands": "Parts of the cluster that are not linked with each other; more than 1 is a split.",
-    "tolerated_failures": "Voters that may still fail before the members cannot agree; below 0 they cannot.",
-    "missing_links": "Links between desired nodes that an end which answers does not list.",
-    "unreachable_nodes": "Nodes that gave no answer.",
-    "planned_nodes": "Nodes that a converging run would act on.",
+    "tolerated_failures": "Voters that can still fail before quorum is lost. Negative if quorum is lost.",
+    "missing_links": "Links between desired nodes that at least one responding end does not list.",
+    "unreachable_nodes": "Nodes that did not respond.",
+    "planned_nodes": "Nodes that a converge run would connect or prune.",
     "refused_nodes": "Nodes on which an action is outstanding and was refused.",
     "connected_nodes": "Nodes that the last run connected.",
     "pruned_nodes": "Nodes that the last run pruned.",
-    "paused": "1 if nothing is changed for a time, else 0.",
-    _ABSENT: "For how long a member of the cluster has been missing from the source's list.",
-    "changed_timestamp_seconds": "When a run last changed something, in seconds since 1970.",
-    _TIME: "When the cluster was read last, in seconds since 1970.",
+    "paused": "1 if changes are paused, else 0.",
+    _ABSENT: "Seconds for which a member has been missing from the source.",
+    "changed_timestamp_seconds": "Unix time at which a run last changed the cluster.",
+    _TIME: "Unix time at which the cluster was last read.",
 }
-"""In the order in which they are written."""
+"""The help text of each metric, in output order."""
 
 
 def metrics(readings: Sequence[TopologyReading]) -> str:
@@ -53,8 +53,8 @@ def metrics(readings: Sequence[TopologyReading]) -> str:
     return "".join(_family(metric, [s for s in samples if s.metric == metric]) for metric in _HELP)
 
 
-def timeless(text: str) -> str:
-    """Metrics without the parts that differ in each run, for a comparison."""
+def without_timestamps(text: str) -> str:
+    """Return the metrics without the samples that differ in every run, so that two files can be compared."""
     varying = tuple(f"{_PREFIX}{metric}" for metric in (_TIME, _ABSENT))
     return "".join(line for line in text.splitlines(keepends=True) if not line.startswith(varying))
 
@@ -84,7 +84,7 @@ def _samples(reading: TopologyReading) -> Iterator[_Sample]:
         yield from (sample("verdict", int(reading.verdict == one), ("verdict", one)) for one in VERDICTS)
     if reading.status in _STATUSES:
         yield from (sample("discovery_status", int(reading.status == one), ("status", one)) for one in _STATUSES)
-    if reading.says_who_is_desired:
+    if reading.has_desired_nodes:
         yield sample("desired_nodes", len(reading.desired))
     if reading.missing_links is not None:
         yield sample("missing_links", reading.missing_links)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The story of one node for a terminal: that of each topology that knows it."""
+"""Formats the explanation of one node (``story``) for the terminal."""
 
 from __future__ import annotations
 
@@ -11,19 +11,20 @@ from collections.abc import Iterator, Sequence
 from ...module_utils._io.text import printable
 from ...module_utils._results.node_explanation import unknown_node_message
 from .markup import clipped
-from .reading import StoryRow, TopologyReading, by_name
+from .reading import ExplanationRow, TopologyReading, by_name
 from .table import TableLine
 from .words import BAD, GOOD, WARN
 
-_LONGEST = 500
-_LABEL = 11
-"""The columns of the longest part of a story, and one more."""
+_MAX_TEXT_LENGTH = 500
+_LABEL_WIDTH = 11
+"""The width of the label column: the longest label plus one space."""
 
 
-def stories(asked: str, readings: Sequence[TopologyReading], width: int = 0) -> list[TableLine]:
-    """
-    :param asked: what the user calls the node.
-    :param width: the columns of the terminal, 0 for lines that are never wrapped.
+def node_explanations(query: str, readings: Sequence[TopologyReading], width: int = 0) -> list[TableLine]:
+    """Return the node's explanation from each topology that knows the node, or a hint if none does.
+
+    :param query: the node as the user named it.
+    :param width: the terminal's width, or 0 to turn wrapping off.
     """
     ordered = by_name(readings)
     lines: list[TableLine] = []
@@ -34,24 +35,25 @@ def stories(asked: str, readings: Sequence[TopologyReading], width: int = 0) -> 
             lines += [line for row in rows for line in _wrapped(row, width)]
     if not lines and any(reading.story for reading in ordered):
         names = frozenset[str]().union(*(reading.desired | reading.members for reading in ordered))
-        lines.append(TableLine(printable(unknown_node_message(asked, names)), WARN))
+        lines.append(TableLine(printable(unknown_node_message(query, names)), WARN))
         advice = next(reading.story for reading in ordered if reading.story)[1:]
         lines += [line for row in advice for line in _wrapped(row, width)]
-    return [*lines, *_untold(asked, ordered)]
+    return [*lines, *_unexplained_topologies(query, ordered)]
 
 
-def _untold(asked: str, readings: Sequence[TopologyReading]) -> Iterator[TableLine]:
-    """The topologies that may know the node and cannot say so."""
+def _unexplained_topologies(query: str, readings: Sequence[TopologyReading]) -> Iterator[TableLine]:
+    """Yield a line for each topology that failed, or that contains the node but uses task files."""
     for reading in readings:
         if reading.failure:
-            yield TableLine(printable(f"{reading.topology}: {clipped(reading.failure, _LONGEST)}"), BAD)
-        elif not reading.story and asked in reading.desired | reading.members:
-            yield TableLine(f"{printable(reading.topology)}: has it, and its task files tell no more: see -v", WARN)
+            yield TableLine(printable(f"{reading.topology}: {clipped(reading.failure, _MAX_TEXT_LENGTH)}"), BAD)
+        elif not reading.story and query in reading.desired | reading.members:
+            text = "contains the node, but task files give no details about it. Run with -v to see the cluster."
+            yield TableLine(f"{printable(reading.topology)}: {text}", WARN)
 
 
-def _wrapped(row: StoryRow, width: int) -> Iterator[TableLine]:
-    label = f"  {row.part.ljust(_LABEL)}"
-    text = printable(clipped(row.text, _LONGEST))
+def _wrapped(row: ExplanationRow, width: int) -> Iterator[TableLine]:
+    label = f"  {row.part.ljust(_LABEL_WIDTH)}"
+    text = printable(clipped(row.text, _MAX_TEXT_LENGTH))
     level = WARN if row.good is False else GOOD
     if not width:
         yield TableLine(f"{label}{text}", level)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The list of a topology's nodes by island, with remarks on each."""
+"""The status page's list of nodes, grouped by island, with remarks on each node."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from .markup import clipped, readable
 from .reading import ONE_END, TopologyReading
 from .words import count
 
-_MOST_LISTED = 14
-"""Islands of more nodes are folded, and those of their nodes that have a remark are listed."""
-_MOST_PARTNERS = 12
-_MOST_REMARKED = 200
-_KEPT: dict[str, str] = {
+_MAX_EXPANDED = 14
+"""A larger island is collapsed. Its nodes that have remarks are listed again in a separate group."""
+_MAX_PEERS_SHOWN = 12
+_MAX_WITH_REMARKS = 200
+_KEEP_REMARKS: dict[str, str] = {
     Reason.NOT_READY: "not ready",
     Reason.TERMINATING: "stopping",
-    Reason.OUT_OF_SCOPE: "outside the scope, so it is left alone",
+    Reason.OUT_OF_SCOPE: "outside policy.scope, so it is not pruned",
 }
 
 
 class NodeRow(NamedTuple):
-    """``number`` is the one that it has in the picture."""
+    """One node in the list. ``number`` is its label in the graph or matrix."""
 
     number: int
     name: str
@@ -35,31 +35,31 @@ class NodeRow(NamedTuple):
 
 
 class NodeGroup(NamedTuple):
-    """``left`` is how many are not shown."""
+    """A titled group of nodes. ``omitted`` is the number of nodes that are not shown."""
 
     title: str
     nodes: list[NodeRow]
     is_folded: bool = False
-    left: int = 0
+    omitted: int = 0
 
 
 def node_groups(reading: TopologyReading) -> Iterator[NodeGroup]:
     remarks = _Remarks(reading)
-    most = _MOST_LISTED if len(reading.order) <= graph.MOST_NODES else 0
+    max_expanded = _MAX_EXPANDED if len(reading.order) <= graph.MAX_NODES else 0
     folded: list[str] = []
     for title, names in _groups(reading):
-        is_folded = len(names) > most
+        is_folded = len(names) > max_expanded
         yield NodeGroup(title, [remarks.row(name, bare=is_folded) for name in names], is_folded)
         folded += names if is_folded else ()
     found = [name for name in folded if remarks.of(name)]
     if found:
-        title = f"With something to say · {count(found, 'node')}"
-        shown = [remarks.row(name) for name in found[:_MOST_REMARKED]]
-        yield NodeGroup(title, shown, left=len(found) - len(shown))
+        title = f"With remarks · {count(found, 'node')}"
+        shown = [remarks.row(name) for name in found[:_MAX_WITH_REMARKS]]
+        yield NodeGroup(title, shown, omitted=len(found) - len(shown))
 
 
 def _groups(reading: TopologyReading) -> Iterator[tuple[str, Sequence[str]]]:
-    """The nodes of each island under its title; islands of one node, which come last, share one."""
+    """Yield ``(title, nodes)`` for each island. Single-node islands come last and share one group."""
     large = [island for island in reading.islands if len(island) > 1]
     alone = [name for island in reading.islands[len(large) :] for name in island]
     for number, island in enumerate(large, start=1):
@@ -91,33 +91,33 @@ class _Remarks:
 
     def of(self, name: str) -> list[str]:
         reading = self._reading
-        said = []
+        texts = []
         if name in reading.undesired:
             since = reading.missing_since.get(name)
-            said.append(f"not desired since {readable(since)}" if since else "not desired")
+            texts.append(f"not desired since {readable(since)}" if since else "not desired")
         if name in reading.unreachable:
-            said.append(f"gave no answer: {clipped(reading.unreachable[name], 400)}")
+            texts.append(f"unreachable: {clipped(reading.unreachable[name], 400)}")
         elif reading.was_read and name in reading.desired and name not in reading.members:
-            said.append("not read")
+            texts.append("not read")
         missing, one_sided = self._partners.get(name, ([], []))
-        said += [f"lacks the link with {self._numbers(missing)}"] if missing else []
-        said += [f"only one end lists the link with {self._numbers(one_sided)}"] if one_sided else []
-        return [*said, *(text for text in dict.fromkeys(self._plan.get(name, ())) if text)]
+        texts += [f"missing link to {self._numbers(missing)}"] if missing else []
+        texts += [f"only one end lists the link with {self._numbers(one_sided)}"] if one_sided else []
+        return [*texts, *(text for text in dict.fromkeys(self._plan.get(name, ())) if text)]
 
     def _numbers(self, names: Sequence[str]) -> str:
         numbers = sorted(self._number[name] for name in names)
-        shown = ", ".join(map(str, numbers[:_MOST_PARTNERS]))
-        return shown if len(numbers) <= _MOST_PARTNERS else f"{shown} and {len(numbers) - _MOST_PARTNERS} more"
+        shown = ", ".join(map(str, numbers[:_MAX_PEERS_SHOWN]))
+        return shown if len(numbers) <= _MAX_PEERS_SHOWN else f"{shown} and {len(numbers) - _MAX_PEERS_SHOWN} more"
 
 
 def _planned(action: str, reason: str) -> str:
-    return {"connect": "would be connected", "prune": "would be pruned", "keep": _KEPT.get(reason, reason)}.get(
+    return {"connect": "would be connected", "prune": "would be pruned", "keep": _KEEP_REMARKS.get(reason, reason)}.get(
         action, ""
     )
 
 
 def _partners(reading: TopologyReading) -> Mapping[str, tuple[list[str], list[str]]]:
-    """For each node the peers of its island to which the link is missing, and those with a link that one end lists."""
+    """Map each node to two lists of peers in its island: those with a missing link, and those with a one-way link."""
     partners: dict[str, tuple[list[str], list[str]]] = {}
     for one, other in (pair for island in reading.islands for pair in reading.missing(island)):
         kind = int(reading.mark(one, other) == ONE_END)

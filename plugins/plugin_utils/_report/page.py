@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The status page: one file that loads nothing and runs nothing; untrusted data is always escaped text."""
+"""The status page: one self-contained HTML file without scripts, in which all untrusted data is escaped."""
 
 from __future__ import annotations
 
@@ -31,10 +31,11 @@ def page(
     refresh: int = 0,
     commands: Mapping[str, str] = MappingProxyType({}),
 ) -> str:
-    """
-    :param time: when it is written, ISO 8601 in UTC.
-    :param refresh: after how many seconds browsers load it again, 0 for never.
-    :param commands: the command that converges a topology, by its name, where there is one.
+    """Return the HTML of the status page.
+
+    :param time: when the page is written, in ISO 8601 and UTC.
+    :param refresh: the browser's reload interval in seconds, or 0 for no reloading.
+    :param commands: the command that converges each topology, keyed by topology name.
     """
     ranked = worst_first(readings)
     level = min((status_of(reading) for reading in ranked), default=STATUSES[Verdict.WHOLE]).level
@@ -54,8 +55,8 @@ def page(
     )
 
 
-def timeless(text: str) -> str:
-    """A page without the parts that differ in each run, for a comparison."""
+def without_timestamps(text: str) -> str:
+    """Return the page without the parts that differ in every run, so that two pages can be compared."""
     return _NOW.sub("", text)
 
 
@@ -69,8 +70,8 @@ def _icon(colour: str) -> str:
 
 
 def _headline(readings: Sequence[TopologyReading]) -> Status:
-    """The status of several topologies together."""
+    """Return the overall status of several topologies."""
     troubled = [status for status in map(status_of, readings) if status.level in (BAD, WARN)]
     if not troubled:
-        return STATUSES[Verdict.WHOLE]._replace(label=f"all {len(readings)} topologies are well")
-    return Status(0, min(troubled).level, f"{len(troubled)} of {len(readings):,} topologies need a look")
+        return STATUSES[Verdict.WHOLE]._replace(label=f"all {len(readings)} topologies are healthy")
+    return Status(0, min(troubled).level, f"{len(troubled)} of {len(readings):,} topologies need attention")

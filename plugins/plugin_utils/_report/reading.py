@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The result of one run for a topology, checked and typed, so that everything else in this package can rely on it."""
+"""Parses a module's result into typed, validated data that the rest of the report package can rely on."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class ActionRow(NamedTuple):
 
 @dataclass(frozen=True)
 class EventRow:
-    """One event in a result. ``time`` is empty where the run was not a loop. ``run``: the earlier run whose it was."""
+    """One event in a result. ``time`` is empty outside loops. ``run`` identifies the run of a stored event."""
 
     event: str
     node: str
@@ -48,8 +48,8 @@ class EventRow:
 
 
 @dataclass(frozen=True)
-class StoryRow:
-    """One line of the story of a node. ``good`` is None where it is neither good nor bad."""
+class ExplanationRow:
+    """One line of a node's explanation. ``good`` is None if the line is neutral."""
 
     part: str
     text: str
@@ -58,7 +58,7 @@ class StoryRow:
 
 @dataclass(frozen=True)
 class Member:
-    """One of ``table.members`` in a result. An unknown value is empty or None."""
+    """One entry of ``table.members`` in a result. An unknown value is empty or None."""
 
     name: str
     display_name: str
@@ -77,7 +77,7 @@ class Member:
 
 @dataclass(frozen=True)
 class MemberList:
-    """``table`` in a result. ``tolerance``: how many more voters may fail; below 0 the quorum is lost."""
+    """The ``table`` of a result. ``tolerance`` is how many more voters can fail, and is negative without quorum."""
 
     system: str
     leader: str
@@ -97,16 +97,18 @@ class MemberList:
 
 @dataclass(frozen=True)
 class TopologyReading:
-    """
-    ``failure``: why the run failed, empty if it did not. ``failed_on``: the verdicts that made it fail, if it was that.
-    ``plan``, ``connected`` and ``pruned`` are None if the result does not have them. ``status`` is empty if there is no
-    result at all, ``verdict`` also if the run ended before it saw the cluster.
+    """The parsed result of one run for one topology. Most fields mirror the result keys.
 
-    Of the memory are ``missing_since``, the members that the source does not list, ``paused``, why nothing is changed
-    (None if that is unknown), ``changed``, the time of the last change, ``changes``, the last ones of all runs, and
-    ``changing``, the run that changes the cluster now.
-    ``keeps_table``: whether the cluster has a member table instead of links. ``table`` is None if it was not read.
+    ``failure``: why the run failed, or empty. ``failed_on``: the values of ``fail_on`` that made it fail.
+    ``status``: empty if there is no result. ``verdict``: also empty if the run ended before it read the cluster.
+    ``plan``, ``connected``, ``pruned``: None if the result lacks the key.
     ``done``: the changes that the run made, or would make in check mode.
+    ``keeps_table``: whether the cluster has a member table instead of links. ``table`` is None if it was not read.
+
+    From the state directory:
+    ``missing_since``: when each member disappeared from the source. ``paused``: the current pause, None if unknown.
+    ``changed``: the time of the last change. ``changes``: the recent changes of all runs.
+    ``changing``: the run that is changing the cluster now.
     """
 
     topology: str
@@ -133,7 +135,7 @@ class TopologyReading:
     changed: str = ""
     changes: tuple[EventRow, ...] = ()
     changing: str = ""
-    story: tuple[StoryRow, ...] = ()
+    story: tuple[ExplanationRow, ...] = ()
     knows_node: bool = False
     diagram: tuple[str, ...] = ()
     keeps_table: bool = False
@@ -160,7 +162,7 @@ class TopologyReading:
 
     @cached_property
     def unseen(self) -> tuple[str, ...]:
-        """The nodes in no island: they did not answer, and no member that did lists them."""
+        """The nodes that are in no island, because they did not respond and no responding member lists them."""
         placed = frozenset(name for island in self.islands for name in island)
         return natural((self.desired | self.members) - placed)
 
@@ -171,12 +173,12 @@ class TopologyReading:
 
     @cached_property
     def lacking(self) -> Mapping[str, frozenset[str]]:
-        """Desired node that answered -> the desired nodes that it does not list. Nodes that lack none are left out."""
+        """Map each responding desired node to the desired nodes that it does not list, if there are any."""
         pairs = ((name, self.desired - self.views[name] - {name}) for name in self.desired if name in self.views)
         return {name: lacks for name, lacks in pairs if lacks}
 
     def mark(self, one: str, other: str) -> str:
-        """Which of the ends that answered list the link between two nodes."""
+        """Return the state of the link between two nodes: listed by all, some or none of the ends that responded."""
         listed = [b in self.views[a] for a, b in ((one, other), (other, one)) if a in self.views]
         if not listed:
             return UNKNOWN
@@ -185,8 +187,7 @@ class TopologyReading:
         return ONE_END if any(listed) else NONE
 
     def missing(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
-        """Each link that an end which answered does not list, once: between desired nodes, or only those ``among`` the
-        given ones."""
+        """Yield each link between desired nodes that a responding end does not list, optionally only ``among`` some."""
         counted = self.desired if among is None else self.desired.intersection(among)
         for one in counted & self.lacking.keys():
             for other in self.lacking[one] & counted:
@@ -196,33 +197,34 @@ class TopologyReading:
     @cached_property
     def missing_links(self) -> int | None:
         """The number of missing links; None if it is unknown which nodes are desired, or no member answered."""
-        return sum(1 for _link in self.missing()) if self.views and self.says_who_is_desired else None
+        return sum(1 for _link in self.missing()) if self.views and self.has_desired_nodes else None
 
     @cached_property
     def undesired(self) -> frozenset[str]:
-        """Members that discovery does not list; none if it failed, since then that is unknown."""
-        return self.members - self.desired if self.says_who_is_desired else frozenset()
+        """The members that the source does not list. Empty if the discovery failed."""
+        return self.members - self.desired if self.has_desired_nodes else frozenset()
 
     @property
-    def says_who_is_desired(self) -> bool:
+    def has_desired_nodes(self) -> bool:
         return self.status in ("complete", "partial")
 
     @property
     def was_read(self) -> bool:
-        """Whether the members themselves were asked."""
+        """Whether the run queried the members."""
         return bool(self.members or self.unreachable)
 
 
 def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
-    """
-    :param result: the result of ``membership`` or ``membership_info``, or of a task that failed before them.
-    :param failure: why the run failed, where the result does not say so itself.
+    """Parse one topology's result.
+
+    :param result: the result of ``membership`` or ``membership_info``, or of an earlier task that failed.
+    :param failure: why the run failed, if the result does not say.
     """
     given = result if isinstance(result, Mapping) and not result.get("skipped") else {}
     unreachable = _texts(given.get("unreachable_nodes"))
     desired, members = frozenset(_names(given.get("desired"))), frozenset(_names(given.get("members")))
     views = {name: frozenset(_names(peers)) for name, peers in _mapping(given.get("views")).items()}
-    # A large cluster's result leaves out the views that are whole, but has each desired node that did not answer here.
+    # A large cluster's result omits complete views. Restore them for each desired member that is not unreachable.
     for name in desired & members - views.keys() - unreachable.keys():
         views[name] = members - {name}
     table = _table(_mapping(given.get("table")))
@@ -239,19 +241,21 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
         desired=desired,
         members=members,
         views=views,
-        islands=tuple(sorted((natural(_names(island)) for island in _list(given.get("islands")) if island), key=_size)),
+        islands=tuple(
+            sorted((natural(_names(island)) for island in _list(given.get("islands")) if island), key=_largest_first)
+        ),
         unreachable=unreachable,
         refused=tuple(_refusals(given)),
-        plan=tuple(_lines(given["plan"])) if "plan" in given else None,
-        connected=tuple(_lines(given["connected"], "connect")) if "connected" in given else None,
-        pruned=tuple(_lines(given["pruned"], "prune")) if "pruned" in given else None,
+        plan=tuple(_action_rows(given["plan"])) if "plan" in given else None,
+        connected=tuple(_action_rows(given["connected"], "connect")) if "connected" in given else None,
+        pruned=tuple(_action_rows(given["pruned"], "prune")) if "pruned" in given else None,
         events=tuple(_events(given.get("events"))),
         missing_since=_texts(_mapping(given.get("memory")).get("missing")),
         paused=_text(_mapping(given["memory"]).get("paused")) if "memory" in given else None,
         changed=_text(_mapping(given.get("memory")).get("changed")),
         changes=tuple(_events(given.get("changes"))),
         changing=_text(given.get("changing")),
-        story=tuple(_story(_mapping(given.get("story")).get("lines"))),
+        story=tuple(_explanation_rows(_mapping(given.get("story")).get("lines"))),
         keeps_table=given.get("keeps_table") is True or table is not None,
         table=table,
         done=tuple(_done(given)),
@@ -266,32 +270,32 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
 
 
 def by_name(readings: Sequence[TopologyReading]) -> list[TopologyReading]:
-    """One reading a topology, the last, in the natural order of their names."""
+    """Return the last reading of each topology, sorted naturally by name."""
     found = {reading.topology: reading for reading in readings}
     return [found[name] for name in natural(found)]
 
 
-def _size(island: Sequence[str]) -> int:
+def _largest_first(island: Sequence[str]) -> int:
     return -len(island)
 
 
 def _failure(given: Mapping[str, Any], failure: str) -> str:
-    if given.get("unreachable") is True or given.get("failed") is True or _is_set_aside(given):
+    if given.get("unreachable") is True or given.get("failed") is True or _failure_was_suppressed(given):
         return _text(given.get("msg")) or failure or "the run failed without a reason"
     if not given:
         return failure or "there is no result"
     return failure
 
 
-def _is_set_aside(given: Mapping[str, Any]) -> bool:
-    """Whether the run failed and its task did not, so that the failure is shown here and nowhere else."""
+def _failure_was_suppressed(given: Mapping[str, Any]) -> bool:
+    """Whether the run failed but ``failed_when`` kept its task from failing, so that only the report shows it."""
     # A module that ended without a result may have no message.
     return given.get("failed_when_result") is False and bool(
         given.get("msg") or given.get("failed_when_suppressed_exception")
     )
 
 
-def _lines(value: Any, action: str = "") -> Iterator[ActionRow]:
+def _action_rows(value: Any, action: str = "") -> Iterator[ActionRow]:
     return (_row(line, action) for line in _list(value) if isinstance(line, Mapping))
 
 
@@ -306,13 +310,13 @@ def _refusals(given: Mapping[str, Any]) -> Iterator[ActionRow]:
         for cause in map(_mapping, _list(given.get("refusal_causes")))
         for node in _names(cause.get("nodes"))
     }
-    for row in _lines(given.get("refused")):
+    for row in _action_rows(given.get("refused")):
         yield row._replace(detail=details.get((row.action, row.reason, row.node), ""))
 
 
 def _done(given: Mapping[str, Any]) -> Iterator[ActionRow]:
     """Yield the finished operations in their order, then the connects and prunes that have no such operation."""
-    changes = [*_lines(given.get("connected"), "connect"), *_lines(given.get("pruned"), "prune")]
+    changes = [*_action_rows(given.get("connected"), "connect"), *_action_rows(given.get("pruned"), "prune")]
     changed = {(row.action, row.node) for row in changes}
     finished: dict[ActionRow, None] = {}
     begun = {}
@@ -366,11 +370,13 @@ def _member(given: Mapping[str, Any]) -> Member:
     )
 
 
-def _story(value: Any) -> Iterator[StoryRow]:
+def _explanation_rows(value: Any) -> Iterator[ExplanationRow]:
     for line in _list(value):
         if isinstance(line, Mapping):
             good = line.get("good")
-            yield StoryRow(_text(line.get("part")), _text(line.get("text")), good if isinstance(good, bool) else None)
+            yield ExplanationRow(
+                _text(line.get("part")), _text(line.get("text")), good if isinstance(good, bool) else None
+            )
 
 
 def _list(value: Any) -> Sequence[Any]:

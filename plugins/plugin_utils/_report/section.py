@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the page says about one topology."""
+"""Builds the data for one topology's section of the status page."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from .matrix import matrix
 from .members import MemberRow, headings_of, member_rows
 from .node_list import NodeGroup, node_groups
 from .reading import ActionRow, EventRow, MemberList, TopologyReading
-from .words import Status, because, count, done_verb, quorum_of, sentence_of, status_of
+from .words import Status, count, describe_reason, done_verb, quorum_of, sentence_of, status_of
 
-_MOST_ROWS = 100
-_MOST_EVENTS = 50
-_LONGEST = 1000
-"""The most characters of one reason."""
-_WHY = {"failed": "The discovery failed", "partial": "The discovery is partial"}
+_MAX_ROWS = 100
+_MAX_EVENTS = 50
+_MAX_REASON_LENGTH = 1000
+"""The maximum number of characters in one reason."""
+_REASON_TITLES = {"failed": "The discovery failed", "partial": "The discovery is partial"}
 
 
 class Fact(NamedTuple):
@@ -38,7 +38,7 @@ class Fact(NamedTuple):
 
 
 class Mesh(NamedTuple):
-    """``picture`` is None where there is too much to draw."""
+    """The drawing of a cluster's links, with its legend and node list. ``picture`` is None if it is too large."""
 
     size: str
     is_graph: bool
@@ -58,7 +58,7 @@ class Members(NamedTuple):
 
 
 class Row(NamedTuple):
-    """Something planned, done or refused, an event, or just ``text``."""
+    """One list item in a section: an action, an event, or plain ``text``."""
 
     text: str = ""
     word: str = ""
@@ -70,12 +70,16 @@ class Row(NamedTuple):
 
 
 class Part(NamedTuple):
-    """``none`` is said where there is no row. ``left`` is how many are not shown. ``command`` does what rows say."""
+    """A titled list in a section.
+
+    ``empty_text`` is shown if there are no rows, ``omitted`` counts the rows that are not shown, and ``command``
+    applies the planned actions.
+    """
 
     title: str
     rows: list[Row]
-    none: str = ""
-    left: int = 0
+    empty_text: str = ""
+    omitted: int = 0
     command: str = ""
 
 
@@ -91,8 +95,9 @@ class Section(NamedTuple):
 
 
 def section(reading: TopologyReading, anchor: str, command: str) -> Section:
-    """
-    :param command: what converges the topology, empty if that is unknown.
+    """Build the section for one topology.
+
+    :param command: the command that converges the topology, or empty if it is unknown.
     """
     return Section(
         anchor=anchor,
@@ -102,14 +107,14 @@ def section(reading: TopologyReading, anchor: str, command: str) -> Section:
         facts=list(_facts(reading)),
         mesh=_mesh(reading) if reading.order and not reading.keeps_table else None,
         members=_members(reading, reading.table) if reading.table else None,
-        parts=[part for part in _parts(reading, command) if part.rows or part.none],
+        parts=[part for part in _parts(reading, command) if part.rows or part.empty_text],
     )
 
 
 def _facts(reading: TopologyReading) -> Iterator[Fact]:
-    """What is known. What could not be read is left out, since a 0 would mean that there is nothing."""
+    """Yield the headline figures. Unknown figures are omitted, because 0 would be misleading."""
     known = reading.was_read
-    if reading.says_who_is_desired:
+    if reading.has_desired_nodes:
         yield _number("desired", len(reading.desired))
     if reading.table:
         yield _number("members", len(reading.table.members))
@@ -134,7 +139,7 @@ def _number(name: str, number: int, is_wrong: bool = False) -> Fact:
 
 
 def _mesh(reading: TopologyReading) -> Mesh:
-    small = len(reading.order) <= graph.MOST_NODES
+    small = len(reading.order) <= graph.MAX_NODES
     return Mesh(
         size=count(reading.order, "node"),
         is_graph=small,
@@ -154,40 +159,44 @@ def _members(reading: TopologyReading, table: MemberList) -> Members:
 
 def _parts(reading: TopologyReading, command: str) -> Iterator[Part]:
     reasons = [reason for reason in reading.reasons if reason not in reading.failure]
-    yield _part(_WHY.get(reading.status, "Why it is not whole"), (Row(clipped(one, _LONGEST)) for one in reasons))
+    yield _part(
+        _REASON_TITLES.get(reading.status, "Why the cluster is not whole"),
+        (Row(clipped(one, _MAX_REASON_LENGTH)) for one in reasons),
+    )
     if reading.keeps_table:
         found = causes(reading.unreachable)
-        yield _part("Unreachable", (Row(node=reading.few(names), why=clipped(why, _LONGEST)) for names, why in found))
+        yield _part(
+            "Unreachable", (Row(node=reading.few(names), why=clipped(why, _MAX_REASON_LENGTH)) for names, why in found)
+        )
     if reading.plan is not None:
         planned = [row for row in reading.plan if row.action in ("connect", "prune")]
-        part = _part(
-            "What would be done", (_action(row, reading) for row in planned), "Nothing." if reading.was_read else ""
-        )
+        part = _part("Planned changes", (_action(row, reading) for row in planned), "None." if reading.was_read else "")
         yield part._replace(command=command if planned else "")
     if reading.connected is not None or reading.pruned is not None:
         done = (
             _action(row, reading)._replace(word=done_verb(row), why="") if row.operation else _action(row, reading)
             for row in reading.done
         )
-        yield _part("What was done", done, "Nothing had to be done." if reading.converged else "Nothing.")
+        yield _part("Changes made", done, "None were needed." if reading.converged else "None.")
     waiting = [row for row in reading.refused if row.reason == Reason.AWAITING_START]
     yield _part("Waiting to be started", (_action(row, reading)._replace(word="") for row in waiting))
-    yield _part("What was refused", (_action(row, reading) for row in reading.refused if row not in waiting))
+    yield _part("Refused changes", (_action(row, reading) for row in reading.refused if row not in waiting))
     if reading.paused:
-        yield _part("Why nothing is changed", [Row(clipped(reading.paused, _LONGEST))])
+        yield _part("Paused", [Row(clipped(reading.paused, _MAX_REASON_LENGTH))])
     if reading.changing:
-        yield _part("Who changes it now", [Row(clipped(reading.changing, _LONGEST))])
-    yield _part("The last changes", (_event(event, reading) for event in reversed(reading.changes)))
-    newest = reversed(reading.events[-_MOST_EVENTS:])
-    yield _part("The last events", (_event(event, reading) for event in newest), of=len(reading.events))
+        yield _part("Change in progress", [Row(clipped(reading.changing, _MAX_REASON_LENGTH))])
+    yield _part("Recent changes", (_event(event, reading) for event in reversed(reading.changes)))
+    newest = reversed(reading.events[-_MAX_EVENTS:])
+    yield _part("Recent events", (_event(event, reading) for event in newest), total=len(reading.events))
 
 
-def _part(title: str, rows: Iterable[Row], none: str = "", of: int = 0) -> Part:
-    """
-    :param of: how many rows there are, where not all are given.
+def _part(title: str, rows: Iterable[Row], empty_text: str = "", total: int = 0) -> Part:
+    """Build a titled list, truncated to the maximum number of rows.
+
+    :param total: the full number of rows, if ``rows`` is already truncated.
     """
     rows = list(rows)
-    return Part(title, rows[:_MOST_ROWS], none, max(of, len(rows)) - len(rows[:_MOST_ROWS]))
+    return Part(title, rows[:_MAX_ROWS], empty_text, max(total, len(rows)) - len(rows[:_MAX_ROWS]))
 
 
 def _action(row: ActionRow, reading: TopologyReading) -> Row:
@@ -195,14 +204,14 @@ def _action(row: ActionRow, reading: TopologyReading) -> Row:
     why = (
         ""
         if row.operation and row.reason in (Reason.MISSING, Reason.ISLAND)
-        else clipped(explanation(row, reading), _LONGEST)
+        else clipped(explanation(row, reading), _MAX_REASON_LENGTH)
     )
     node, preposition = reading.display_name(row.node), "via" if row.operation else "from"
     return Row(word=row.verb.infinitive, node=node, observer=observer, why=why, preposition=preposition)
 
 
 def _event(event: EventRow, reading: TopologyReading) -> Row:
-    why = because(clipped(event.reason, _LONGEST))
+    why = describe_reason(clipped(event.reason, _MAX_REASON_LENGTH))
     if event.run:
         why = f"{why}, by the run {event.run}"
     word = event_word(event.event, event.operation).replace("_", " ")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page's style sheet. Each pair of a text's colour and its ground has a contrast of 4.5 or more, light and dark."""
+"""The status page's style sheet. All text has a contrast ratio of at least 4.5, in light and dark mode."""
 
 from __future__ import annotations
 
@@ -112,8 +112,8 @@ figure { margin: 0; min-width: 0; }
   white-space: nowrap; }
 .command { margin: 6px 0; padding: 9px 12px; border-radius: 8px; background: var(--quiet); white-space: pre-wrap;
   font: .8125rem/1.5 ui-monospace, "SF Mono", Menlo, Consolas, "DejaVu Sans Mono", monospace; }
-.told li { padding: 3px 0 3px 14px; border-left: 3px solid var(--line); margin: 4px 0; }
-.told .why { display: block; color: var(--soft); font-size: .875rem; line-height: 1.4; }
+.entries li { padding: 3px 0 3px 14px; border-left: 3px solid var(--line); margin: 4px 0; }
+.entries .why { display: block; color: var(--soft); font-size: .875rem; line-height: 1.4; }
 .word { display: inline-block; padding: 0 7px; margin-right: 3px; border-radius: 5px; background: var(--quiet);
   font-size: .8125rem; font-weight: 600; }
 details { margin: 6px 0; } summary { cursor: pointer; padding: 3px 0; }
@@ -133,4 +133,4 @@ details { margin: 6px 0; } summary { cursor: pointer; padding: 3px 0; }
 """
 
 STYLE_HASH = f"sha256-{base64.b64encode(hashlib.sha256(STYLE.encode()).digest()).decode()}"
-"""For the page's content security policy, which allows this style and no other."""
+"""The hash with which the page's content security policy allows only this style sheet."""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All topologies of a run as one table for a terminal, with what is wrong below it."""
+"""Formats all topologies of a run as one terminal table, with their problems listed below it."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ from .reading import ActionRow, MemberList, TopologyReading, by_name
 from .words import GOOD, done_verb, quorum_of, status_of
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
-_NUMBERS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
+_NUMERIC_COLUMNS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
 """The columns that are aligned on the right."""
 _UNKNOWN = "-"
-_MOST_REASONS = 3
-_LONGEST = 700
-"""The most characters of a failure, a cause or a reason. A refusal is never cut, because it may hold a command."""
+_MAX_REASONS = 3
+_MAX_TEXT_LENGTH = 700
+"""The maximum length of a failure, cause or reason. A refusal is never truncated, because it may contain a command."""
 _LARGE_FLEET = 10
 """Above this number of topologies, whole clusters get no member list."""
-_DISPENSABLE = (members.TERM, members.INDEX, members.ENDPOINT)
-"""The columns of a member list that a narrow terminal loses, in this order."""
+_OPTIONAL_COLUMNS = (members.TERM, members.INDEX, members.ENDPOINT)
+"""The member list columns to drop, in this order, if the terminal is too narrow."""
 
 
 class TableLine(NamedTuple):
-    """``level`` is one of those in ``words``."""
+    """One line of terminal output. ``level`` is a severity from ``words`` and selects the colour."""
 
     text: str
     level: str = GOOD
@@ -40,10 +40,10 @@ class TableLine(NamedTuple):
 def table(
     readings: Sequence[TopologyReading], would: bool = False, width: int = 0, is_limited: bool = False
 ) -> list[TableLine]:
-    """The member lists, the table of all topologies in the natural order of their names, and what each one lacks.
+    """Return the member lists, the table of topologies, and the details on each topology.
 
-    :param would: the actions are those of check mode, which would be done.
-    :param width: the columns of the terminal, 0 for lines that are never wrapped.
+    :param would: whether the run was in check mode, so that its actions were only predicted.
+    :param width: the terminal's width, or 0 to turn wrapping off.
     :param is_limited: whether ``--limit`` selected the topologies.
     """
     ordered = by_name(readings)
@@ -66,7 +66,7 @@ def table(
 
 
 def details(reading: TopologyReading, would: bool = False, with_quorum: bool = False) -> list[str]:
-    """The lines below the table for one topology."""
+    """Return the lines that are shown below the table for one topology."""
     return [printable(f"{reading.topology}: {text}") for text in _details(reading, would, with_quorum)]
 
 
@@ -74,8 +74,8 @@ def _member_list(reading: TopologyReading, listed: MemberList, width: int) -> It
     rows = members.member_rows(reading, listed)
     cells = [{heading.upper(): printable(text) for heading, text in row.cells.items()} for row in rows]
     headings = members.headings_of(rows)
-    for dropped in range(len(_DISPENSABLE) + 1):
-        texts = _aligned([one.upper() for one in headings if one not in _DISPENSABLE[:dropped]], cells)
+    for dropped in range(len(_OPTIONAL_COLUMNS) + 1):
+        texts = _aligned([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
         if not width or max(map(len, texts)) + 2 <= width:
             break
     yield TableLine(printable(f"{reading.topology}: {listed.system} members"))
@@ -105,38 +105,38 @@ def diagrams(readings: Sequence[TopologyReading]) -> Iterator[TableLine]:
 
 
 def nodes_of(reading: TopologyReading) -> tuple[int, int] | None:
-    """How many of the desired nodes are in the largest island, and how many there are; None if that is unknown."""
-    if not reading.says_who_is_desired:
+    """Return the number of desired nodes in the largest island and in total, or None if the discovery failed."""
+    if not reading.has_desired_nodes:
         return None
     largest = reading.islands[0] if reading.islands else ()
     return len(reading.desired.intersection(largest)), len(reading.desired)
 
 
 def _details(reading: TopologyReading, would: bool, with_quorum: bool) -> Iterator[str]:
-    """What was done and what is wrong, a line for each cause."""
+    """Yield one line for each kind of change and each problem."""
     failure = "" if reading.verdict == Verdict.NO_NODE_ANSWERS and reading.unreachable else reading.failure
     if failure:
-        yield clipped("; ".join(failure.splitlines()), _LONGEST)
+        yield clipped("; ".join(failure.splitlines()), _MAX_TEXT_LENGTH)
     for verb, rows in _by_verb(reading.done, would).items():
-        # A node that joins a cluster loses what it had, so it matters which cluster stays.
+        # A joining node loses its own data, so name the cluster that it joins.
         hosts = {row.observer for row in rows if row.operation == Operation.JOIN}
         to = f" to {reading.few(hosts)}" if len(hosts) == 1 else ""
         yield f"{verb} {reading.few({row.node for row in rows})}{to}"
     planned = (row for row in reading.plan or () if row.action in ("connect", "prune"))
     for verb, rows in _by_verb(planned, would=True).items():
         yield f"{verb} {reading.few({row.node for row in rows})}"
-    yield from (clipped(one.text, _LONGEST) for one in findings.unreachable(reading) if one.fact not in failure)
+    yield from (clipped(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable(reading) if one.fact not in failure)
     if with_quorum and reading.table and reading.table.tolerance < 1 and len(reading.table.voters) > 2:
         yield quorum_of(reading, reading.table).label
     if reading.paused:
-        yield f"paused: {clipped(reading.paused, _LONGEST)}"
+        yield f"paused: {clipped(reading.paused, _MAX_TEXT_LENGTH)}"
     if reading.changing:
-        yield f"changed right now by {clipped(reading.changing, _LONGEST)}"
+        yield f"being changed by {clipped(reading.changing, _MAX_TEXT_LENGTH)}"
     yield from (finding.text for finding in findings.refusals(reading))
-    reasons = [clipped(finding.text, _LONGEST) for finding in findings.reasons(reading)]
-    yield from reasons[:_MOST_REASONS]
-    if len(reasons) > _MOST_REASONS:
-        yield f"and {len(reasons) - _MOST_REASONS} reasons more"
+    reasons = [clipped(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reasons(reading)]
+    yield from reasons[:_MAX_REASONS]
+    if len(reasons) > _MAX_REASONS:
+        yield f"and {len(reasons) - _MAX_REASONS} more reasons"
 
 
 def _by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:
@@ -170,7 +170,7 @@ def _aligned(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> list[st
         *([row.get(heading, "" if heading == "NOTE" else _UNKNOWN) for heading in headings] for row in rows),
     ]
     widths = [max(map(len, column)) for column in zip(*grid)]
-    pads = [str.rjust if heading in _NUMBERS else str.ljust for heading in headings]
+    pads = [str.rjust if heading in _NUMERIC_COLUMNS else str.ljust for heading in headings]
     return ["  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths)).rstrip() for row in grid]
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The templates of the page. They are files of this collection; outside data is a value in them, and so always text."""
+"""Renders the status page's Jinja templates. Untrusted data is passed only as values, and is always escaped."""
 
 from __future__ import annotations
 
@@ -20,14 +20,12 @@ _INDENTATION = re.compile(r"^ +", re.MULTILINE)
 
 
 def rendered(template: str, **values: object) -> str:
-    """
-    :param template: the name of a file in the templates of the role ``report``.
-    """
+    """Render a template from the role ``report``, given by its file name."""
     return _environment().get_template(template).render(values)
 
 
 class _Loader(FileSystemLoader):
-    """Leaves out the indentation, which is a third of the text of a page and is for who reads the template."""
+    """A template loader that strips indentation, which would make up a third of the page's size."""
 
     def get_source(self, environment: Environment, template: str) -> tuple[str, str, Callable[[], bool]]:
         source, path, is_current = super().get_source(environment, template)
@@ -45,5 +43,5 @@ def _environment() -> Environment:
 
 
 def _visible(value: object) -> object:
-    """Each value before it is escaped: its invisible characters are written out."""
+    """Make the invisible characters in a template value visible, before the value is escaped."""
     return visible(value) if isinstance(value, str) and not isinstance(value, Markup) else value

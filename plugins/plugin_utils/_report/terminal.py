@@ -18,17 +18,17 @@ from ansible.utils.display import Display
 from ...module_utils._results.events import utc_now
 from .check import check_lines, document, line_of
 from .files import ReportFile
-from .findings import left_out
-from .node_explanation import stories
+from .findings import omitted_findings
+from .node_explanation import node_explanations
 from .reading import TopologyReading
 from .table import TableLine, details, diagrams, table
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import path_of, write_files
 
 _COLOURS = {BAD: "COLOR_ERROR", WARN: "COLOR_WARN", NOTICE: "COLOR_CHANGED", GOOD: "COLOR_OK"}
-_COLUMNS_OF_A_PIPE = 79
-_SHOWN_BY_AWX = 1024
-"""The characters of a message that the page of a job shows: the default of AWX's EVENT_STDOUT_MAX_BYTES_DISPLAY."""
+_WIDTH_WITHOUT_TERMINAL = 79
+_AWX_MESSAGE_LIMIT = 1024
+"""How many characters of a message AWX's job page shows (the default of EVENT_STDOUT_MAX_BYTES_DISPLAY)."""
 
 
 def show_table(
@@ -37,18 +37,18 @@ def show_table(
     """Print the table, or the explanation of one node. Return the result of writing the page and the metrics."""
     node, width = options["node"], _terminal_width()
     if node:
-        lines = stories(node, readings, width)
-        _warn_of_the_rest(readings, lambda one: " ".join(line.text for line in stories(node, [one])))
+        lines = node_explanations(node, readings, width)
+        _warn_of_omitted_findings(readings, lambda one: " ".join(line.text for line in node_explanations(node, [one])))
     else:
         lines = table(readings, check_mode, width, is_limited=bool(variables.get("ansible_limit")))
-        _warn_of_the_rest(readings, lambda one: " ".join(details(one)))
+        _warn_of_omitted_findings(readings, lambda one: " ".join(details(one)))
     _print([*diagrams(readings), *lines] if Display().verbosity else lines)
     return write_files(readings, options, variables, check_mode)
 
 
 def show_check(readings: Sequence[TopologyReading], allow: Sequence[str], output: str | None) -> None:
     """Print one line for each topology, and write the same facts as JSON to ``output``."""
-    _warn_of_the_rest(readings, line_of)
+    _warn_of_omitted_findings(readings, line_of)
     _print(check_lines(readings, allow))
     if output:
         path = path_of(output)
@@ -73,28 +73,29 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
         _print(lines)
 
 
-def _warn_of_the_rest(readings: Sequence[TopologyReading], shown: Callable[[TopologyReading], str]) -> None:
-    """Warn of each finding that the text ``shown`` for its topology lacks. The runs did not warn of their findings.
+def _warn_of_omitted_findings(readings: Sequence[TopologyReading], shown: Callable[[TopologyReading], str]) -> None:
+    """Warn about each finding that is missing from the topology's output, which ``shown`` returns.
 
-    ``Display.warning`` would attach them to the task's result, which a callback may hide.
+    The runs leave these warnings to the report. ``Display.warning`` is not used, because it would attach them to the
+    task's result, which a callback may hide.
     """
     for reading in readings:
-        for warning in left_out(reading, shown(reading)):
+        for warning in omitted_findings(reading, shown(reading)):
             Display().display(f"[WARNING]: {warning}", color=C.config.get_config_value("COLOR_WARN"), stderr=True)
 
 
 def _print(lines: Sequence[TableLine]) -> None:
     """Print the lines in as few messages as possible, on the standard error if the standard output is JSON."""
     callback = str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
-    for message in _messages(map(_coloured, lines), _SHOWN_BY_AWX if callback == "awx_display" else sys.maxsize):
+    for message in _messages(map(_coloured, lines), _AWX_MESSAGE_LIMIT if callback == "awx_display" else sys.maxsize):
         Display().display(message, stderr="json" in callback, screen_only=True)
     Display().display("\n".join(line.text for line in lines), log_only=True)
 
 
 def _terminal_width() -> int:
-    """The columns of the terminal, 0 where there is none."""
+    """Return the terminal's width, or 0 if the output is not a terminal."""
     columns = int(Display().columns or 0)
-    return columns if ANSIBLE_COLOR or columns != _COLUMNS_OF_A_PIPE else 0
+    return columns if ANSIBLE_COLOR or columns != _WIDTH_WITHOUT_TERMINAL else 0
 
 
 def _coloured(line: TableLine) -> str:
@@ -103,7 +104,7 @@ def _coloured(line: TableLine) -> str:
 
 
 def _messages(lines: Iterable[str], longest: int) -> Iterator[str]:
-    """Whole lines, joined up to that many characters as a terminal gets them."""
+    """Join whole lines into messages of at most ``longest`` characters, counting two characters per line ending."""
     taken: list[str] = []
     length = 0
     for line in lines:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The status of a cluster, in a word and in a sentence."""
+"""The status labels, summary sentences and reason explanations that all reports share."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from ...module_utils._results.causes import causes
 from .reading import UNDER_WAY, ActionRow, MemberList, TopologyReading
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
-_MOST_CAUSES = 3
+_MAX_CAUSES = 3
 
 
 class Status(NamedTuple):
-    """``rank``: the lower, the worse. ``level`` is one of the four above."""
+    """A status label with its severity. A lower ``rank`` is worse. ``level`` is BAD, WARN, NOTICE or GOOD."""
 
     rank: int
     level: str
@@ -42,7 +42,7 @@ STATUSES: dict[str, Status] = {
 
 
 def status_of(reading: TopologyReading) -> Status:
-    """The verdict's. It is bad where the run failed for another reason than what the verdict says already."""
+    """Return the status for the verdict, raised to BAD if the run failed for an unrelated reason."""
     if reading.host_unreachable:
         return HOST_UNREACHABLE
     status = STATUSES.get(reading.verdict, RUN_FAILED)
@@ -58,22 +58,22 @@ def sentence_of(reading: TopologyReading, with_causes: bool = True) -> str:
     """
     status = status_of(reading)
     if status == HOST_UNREACHABLE:
-        return f"Ansible could not reach the host that works on this topology, so nothing is known: {reading.failure}"
+        return f"Ansible could not reach this topology's host, so the cluster's state is unknown: {reading.failure}"
     if not reading.was_read and (reading.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)):
-        return f"Nothing is known of the cluster: {reading.failure or '; '.join(reading.reasons)}"
+        return f"The cluster's state is unknown: {reading.failure or '; '.join(reading.reasons)}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
         return f"No node answers ({len(reading.desired)} desired). {_unreachable(reading, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
-        known = f"{count(reading.members, 'member')} known" if reading.members else "there was no node to ask"
-        return f"The source lists no node; {known}."
-    shape = quorum_of(reading, reading.table).label if reading.table else _shape(reading)
+        known = f"{count(reading.members, 'member')} known" if reading.members else "no member could be queried"
+        return f"The source lists no nodes; {known}."
+    shape = quorum_of(reading, reading.table).label if reading.table else _membership_summary(reading)
     faults = (f"{label}: {reading.few(names)}." for label, names in _faults(reading) if names)
     text = " ".join(filter(None, (f"{shape}.", *faults, _unreachable(reading, with_causes))))
     return f"{text} The run failed: {reading.failure}" if reading.failure and not reading.failed_on else text
 
 
 def quorum_of(reading: TopologyReading, table: MemberList) -> Status:
-    """Describe the quorum of a member table. No tolerance for a further failure is a warning."""
+    """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
     has_leader = all(member.role != Role.MEMBER for member in table.members)
     running = f"{table.running} of {count(table.voters, 'voter' if has_leader else 'member')} running"
     if table.tolerance < 0:
@@ -116,14 +116,14 @@ def _unreachable(reading: TopologyReading, with_causes: bool) -> str:
     if not problems:
         return ""
     found = sorted(causes(problems), key=lambda cause: -len(cause[0]))
-    if not with_causes or len(found) > _MOST_CAUSES:
+    if not with_causes or len(found) > _MAX_CAUSES:
         return f"Unreachable: {reading.few(problems)}."
     groups = ((reading.few(names), cause) for names, cause in found)
     texts = (cause if cause.startswith(f"{names} ") else f"{names} ({cause})" for names, cause in groups)
     return f"Unreachable: {'; '.join(texts)}."
 
 
-def _shape(reading: TopologyReading) -> str:
+def _membership_summary(reading: TopologyReading) -> str:
     if reading.keeps_table:
         return "The member list is unknown"
     members = count(reading.members, "member")
@@ -149,53 +149,53 @@ def count(things: Sized | int, singular: str) -> str:
 
 
 REASONS: dict[str, str] = {
-    Reason.PROTECTED: "policy.protect names it",
-    Reason.PAUSED: "nothing is changed for a time",
-    Reason.AWAITING_START: "it is on the list of the members, and has to be started",
-    Reason.CHANGING: "one change is made after the other, and another one comes first",
-    Reason.CLAIMED: "another topology lists it",
-    Reason.DATA: "it has data of its own, which joining would delete",
-    Reason.DRAIN: "it runs, and policy.drain does not let it hand over",
-    Reason.EMPTY: "the source lists no node, which may be an error of the source",
-    Reason.ISLAND: "it is joined to the largest part of the cluster",
-    Reason.LAST_COPY: "nobody else has some of its data, which would be lost",
-    Reason.MAX_PRUNE: "too many nodes would go at once, so none goes",
-    Reason.MIN_NODES: "too few members would be left, so none goes",
-    Reason.MIN_TOLERANCE: "too few more members could fail without it",
+    Reason.PROTECTED: "the node matches policy.protect",
+    Reason.PAUSED: "changes are paused",
+    Reason.AWAITING_START: "the node is in the member list and must now be started",
+    Reason.CHANGING: "changes are made one at a time, and another change comes first",
+    Reason.CLAIMED: "another topology lists the node",
+    Reason.DATA: "the node has its own data, which joining would delete",
+    Reason.DRAIN: "the member is running, and policy.drain is false",
+    Reason.EMPTY: "the source lists no nodes, which may be a fault in the source",
+    Reason.ISLAND: "the node is outside the largest island of the cluster",
+    Reason.LAST_COPY: "the member holds the only replica of some data, which would be lost",
+    Reason.MAX_PRUNE: "more members would be removed than policy.max_prune allows, so none is removed",
+    Reason.MIN_NODES: "fewer members would remain than policy.min_nodes requires, so none is removed",
+    Reason.MIN_TOLERANCE: "the cluster would tolerate fewer failures than policy.min_tolerance requires",
     Reason.MISSING: "the link is missing",
     Reason.NEW_CLUSTER: "this is not the cluster that earlier runs saw",
-    Reason.NO_ANSWER: "it accepts no call, or no member answers that could do it",
-    Reason.NO_MEMORY: "members of such a cluster are removed only by runs that have a memory",
-    Reason.NO_QUORUM: "most voters do not agree, or would not without it",
-    Reason.NO_SCOPE: "policy.scope does not say which nodes may be pruned",
-    Reason.NOT_DESIRED: "discovery does not list it",
-    Reason.NOT_READY: "discovery lists it as not ready",
-    Reason.OTHER_CLUSTER: "it is a member of another cluster",
-    Reason.OTHER_MEMBERSHIP: "the members keep a member table, so a link does not decide who is a member",
-    Reason.OTHER_VERSION: "it has another series of the software than the cluster",
-    Reason.OTHER_NAME: "discovery lists this node by another name",
-    Reason.OUT_OF_SCOPE: "it is outside the scope of this topology",
-    Reason.PARTIAL: "the discovery is partial, so its absence proves nothing",
-    Reason.PARTITIONED: "members of one cluster disagree on who is in it and runs, so no node joins or goes",
-    Reason.PRUNE_LIVE: "it runs, so the source may lack it; policy.prune_live allows to prune it all the same",
+    Reason.NO_ANSWER: "the node is unreachable, or no member that could make the change responds",
+    Reason.NO_MEMORY: "removing a member of this cluster requires a state directory (option memory)",
+    Reason.NO_QUORUM: "the cluster has no quorum, or would lose it with this change",
+    Reason.NO_SCOPE: "policy.scope is not set, so no node may be pruned",
+    Reason.NOT_DESIRED: "the source does not list the node",
+    Reason.NOT_READY: "the source lists the node as not ready",
+    Reason.OTHER_CLUSTER: "the node is a member of another cluster",
+    Reason.OTHER_MEMBERSHIP: "the members keep a member table, so links do not determine membership",
+    Reason.OTHER_VERSION: "the node runs a different release series than the cluster",
+    Reason.OTHER_NAME: "the source lists this node under another name",
+    Reason.OUT_OF_SCOPE: "the node is outside policy.scope",
+    Reason.PARTIAL: "the discovery is partial, so an unlisted node may still belong to the cluster",
+    Reason.PARTITIONED: "the members disagree about the membership, so no node is added or removed",
+    Reason.PRUNE_LIVE: "the node is running, so the source may be wrong; set policy.prune_live to prune it anyway",
     Reason.PRUNE_OFF: "policy.prune is false",
-    Reason.REJOIN: "it leaves and rejoins, since no link can be added alone",
-    Reason.SPLIT: "it is in another cluster, and joining would delete its data",
-    Reason.TERMINATING: "it is stopping",
-    Reason.TOO_FEW_DESIRED: "the source lists less than most of the voters",
-    Reason.UNAUTHORITATIVE: "the strategy cannot list every node",
-    Reason.SAMPLES: "the source answers with samples of its list, which do not prove that a node is gone",
-    Reason.NOT_YET: "it has not been missing for long enough (policy.absent_for)",
-    Reason.STILL_RUNNING: "the source does not list it, but its pod runs or waits to start",
-    Reason.UNIDENTIFIED: "it may be a desired node that gives no answer",
-    Reason.UNKNOWN: "an earlier change may still be carried out",
-    Reason.UNSEEN: "another node that the source lists gives no answer, and may be the cluster to join",
-    Reason.UNSTARTED: "it was added and has never started",
-    Reason.UNCONFIRMED: "further discoveries have to confirm it; a converging run makes them",
-    Reason.UNSTEADY: "links keep missing, or a member is neither in nor out: look for members that refuse each other",
+    Reason.REJOIN: "the node must leave and rejoin, because a single link cannot be added",
+    Reason.SPLIT: "the node is in another cluster, and joining would delete its data",
+    Reason.TERMINATING: "the node is stopping",
+    Reason.TOO_FEW_DESIRED: "the source does not list a majority of the voters",
+    Reason.UNAUTHORITATIVE: "the strategy may miss running nodes",
+    Reason.SAMPLES: "each answer of the source lists only some of the nodes, so an unlisted node may still exist",
+    Reason.NOT_YET: "the node has not been missing for long enough (policy.absent_for)",
+    Reason.STILL_RUNNING: "the source does not list the node, but its pod is running or pending",
+    Reason.UNIDENTIFIED: "the member may be one of the desired nodes that are unreachable",
+    Reason.UNKNOWN: "an earlier change has an unknown outcome and may still take effect",
+    Reason.UNSEEN: "another listed node is unreachable, and may belong to the cluster that should be joined",
+    Reason.UNSTARTED: "the member was added but has never started",
+    Reason.UNCONFIRMED: "more discoveries must confirm that the node is gone; a converge run performs them",
+    Reason.UNSTEADY: "links keep breaking, or a member is stuck in transition; members may be rejecting each other",
 }
 """Explanations of the reasons in plans and refusals."""
 
 
-def because(reason: str) -> str:
+def describe_reason(reason: str) -> str:
     return f"{reason}: {REASONS[reason]}" if reason in REASONS else reason

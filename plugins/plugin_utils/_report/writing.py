@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The status page and the metrics as an action plugin writes them."""
+"""Writes the status page and the metrics file on behalf of an action plugin."""
 
 from __future__ import annotations
 
@@ -32,16 +32,16 @@ FILES_SPEC = {
 def write_files(
     readings: Sequence[TopologyReading], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
 ) -> dict[str, Any]:
-    """Write the files that the options name.
+    """Write the status page and the metrics file, if the options name them.
 
-    :param options: those of ``FILES_SPEC``.
-    :param variables: those of the task.
-    :returns: ``changed``, ``files`` (their paths) and ``diff``.
-    :raises AnsibleActionFail: a file cannot be written, or an option has a wrong value.
+    :param options: the options of ``FILES_SPEC``.
+    :param variables: the task's variables.
+    :returns: ``changed``, ``files`` (the paths) and ``diff``.
+    :raises AnsibleActionFail: a file cannot be written, or an option is invalid.
     """
     result: dict[str, Any] = {"changed": False, "files": [], "diff": []}
     for file in _files(readings, options, variables):
-        changed, diff = _written(file, check_mode)
+        changed, diff = _write_or_fail(file, check_mode)
         result["changed"] |= changed
         result["files"].append(str(file.path))
         result["diff"] += [diff] if diff else []
@@ -49,7 +49,7 @@ def write_files(
 
 
 def path_of(path: str) -> Path:
-    """The path; a relative one starts at the directory in which Ansible was started, not at the play's."""
+    """Return the absolute path. A relative path starts at Ansible's working directory, not at the playbook's."""
     return Path(path).absolute()
 
 
@@ -60,19 +60,19 @@ def _files(
     refresh = _refresh(options["refresh"])
     if options["page"]:
         text = page.page(readings, options["title"], utc_now(), refresh, _commands(variables))
-        yield ReportFile(path_of(options["page"]), text, mode, page.timeless)
+        yield ReportFile(path_of(options["page"]), text, mode, page.without_timestamps)
     if options["metrics"]:
-        yield ReportFile(path_of(options["metrics"]), metrics.metrics(readings), mode, metrics.timeless)
+        yield ReportFile(path_of(options["metrics"]), metrics.metrics(readings), mode, metrics.without_timestamps)
 
 
 def _commands(variables: Mapping[str, Any]) -> dict[str, str]:
-    """The command that converges a topology, for each one of the inventory."""
+    """Return the command line that converges each topology of the inventory, keyed by topology name."""
     sources = [word for source in variables.get("ansible_inventory_sources") or () for word in ("-i", str(source))]
     start = ["ansible-playbook", *sources, "selfheal.cluster.converge", "--limit"]
     return {name: shlex.join([*start, name]) for name in variables["groups"].get("topologies", ())}
 
 
-def _written(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, Any]]:
+def _write_or_fail(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, Any]]:
     try:
         return file.write(check_mode)
     except OSError as error:
@@ -90,8 +90,9 @@ def _refresh(given: str) -> int:
 
 
 def _mode(mode: Any) -> int:
-    """
-    :raises AnsibleActionFail: it is not an octal number such as ``"0644"``.
+    """Parse the option ``mode``.
+
+    :raises AnsibleActionFail: the value is not an octal number such as ``"0644"``.
     """
     try:
         number = mode if isinstance(mode, int) else int(mode, 8)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Derives the Kubernetes objects of a schedule from its inventory files (pure)."""
+"""Derives a schedule's RBAC rules, cron expression and checksum from its inventory files. It does no I/O."""
 
 from __future__ import annotations
 
@@ -27,28 +27,26 @@ Roles = dict[str, list[dict[str, list[str]]]]
 
 _TEMPLATE = re.compile(r"\{\{|\{%")
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
-_WAY_OUT = "set schedule_kubernetes_roles to the rights of the schedule in each namespace"
-_ROUNDS = 100_000
+_PBKDF2_ITERATIONS = 100_000
 
 
 def topologies_of(files: Mapping[str, str]) -> dict[str, dict[str, Any]]:
-    """The topologies of inventory files, by the name of the file and their own.
+    """Parse inventory files, and return their topologies keyed by file name and then by topology name.
 
-    :param files: the text of each file, by its name.
-    :raises PluginError: a file cannot be read, or has a secret in the clear, which would be in a ConfigMap.
+    :param files: the text of each file, keyed by file name.
+    :raises PluginError: a file is invalid, or has a plain-text secret that would end up in a ConfigMap.
     """
     return {file: dict(_topologies_in(file, text)) for file, text in files.items()}
 
 
 def roles_of(files: Mapping[str, dict[str, Any]], namespace: str, loops: bool, watch: bool | str = AUTO) -> Roles:
-    """The rules of a Role for each namespace: exactly the rights that discovery and transports with the pod's service
-    account need.
+    """Return the minimal RBAC rules, per namespace, that the pod's service account needs for these topologies.
 
-    :param files: from :func:`topologies_of`.
-    :param namespace: the pod's own.
-    :param loops: whether a topology may watch.
-    :param watch: whether all that can be watched are; ``auto`` for what each topology says itself.
-    :raises PluginError: a template decides which rights are needed, so that they are unknown before the pod runs.
+    :param files: the result of :func:`topologies_of`.
+    :param namespace: the pod's namespace.
+    :param loops: whether the schedule runs as a loop. Only loops watch their sources.
+    :param watch: the option ``watch`` for all topologies, or ``auto`` to use each topology's own setting.
+    :raises PluginError: a template determines the permissions, so they are unknown until the pod runs.
     """
     needed: dict[str, dict[tuple[str, str], set[str]]] = {}
     for file, topologies in files.items():
@@ -56,7 +54,7 @@ def roles_of(files: Mapping[str, dict[str, Any]], namespace: str, loops: bool, w
             subject = f"{file}: topology {topology!r}"
             for where in _namespaces(subject, options, namespace):
                 rules = needed.setdefault(where, {})
-                for resource, verbs in _rights(subject, options, loops, watch):
+                for resource, verbs in _permissions(subject, options, loops, watch):
                     rules.setdefault(resource, set()).update(verbs)
     return {
         where: [
@@ -68,14 +66,15 @@ def roles_of(files: Mapping[str, dict[str, Any]], namespace: str, loops: bool, w
 
 
 def check_roles(roles: Any) -> Roles:
-    """
-    :raises PluginError: they are not a dictionary from namespaces to lists of rules.
+    """Validate and return the RBAC rules that the user gave in ``schedule_kubernetes_roles``.
+
+    :raises PluginError: the value does not map namespaces to lists of rules.
     """
     if not isinstance(roles, Mapping):
-        raise PluginError("schedule_kubernetes_roles: is not a dictionary from namespaces to rules")
+        raise PluginError("schedule_kubernetes_roles: must map each namespace to a list of rules")
     for namespace, rules in roles.items():
         if not is_label(namespace):
-            raise PluginError(f"schedule_kubernetes_roles: {namespace!r} is not a name of a namespace")
+            raise PluginError(f"schedule_kubernetes_roles: {namespace!r} is not a valid namespace name")
         if not isinstance(rules, list) or not rules or not all(isinstance(rule, Mapping) for rule in rules):
             raise PluginError(
                 f"schedule_kubernetes_roles: {namespace}: is not a list of rules, each with apiGroups, resources and"
@@ -85,9 +84,9 @@ def check_roles(roles: Any) -> Roles:
 
 
 def cron_of(interval: float) -> str:
-    """The schedule of a CronJob for starts that are so many seconds apart, at every hour of every day.
+    """Return the cron expression that starts a run every ``interval`` seconds.
 
-    :raises PluginError: cron cannot express that interval.
+    :raises PluginError: cron cannot express the interval.
     """
     if interval == _DAY:
         return "0 0 * * *"
@@ -98,35 +97,35 @@ def cron_of(interval: float) -> str:
     raise PluginError(
         f"schedule_interval: {interval:g} s: a CronJob starts runs only at whole minutes that divide an hour (60, 120,"
         " 180, 240, 300, 360, 600, 720, 900, 1200, 1800 s) or whole hours that divide a day (1, 2, 3, 4, 6, 8, 12,"
-        " 24 h); take one of these, or set schedule_loop, which knows any interval"
+        " 24 h). Use one of these, or set schedule_loop, which supports any interval."
     )
 
 
 def checksum_of(files: Mapping[str, str], secrets: Mapping[str, str], salt: str) -> str:
-    """A checksum of the files and the secrets, so that a change of them changes the object.
+    """Return a checksum of the files and secrets, so that changing either changes the Kubernetes object.
 
-    A reader of the Deployment may not be allowed to read its Secret, so the checksum is too slow and too short to guess
-    a secret by brute force.
+    Someone who can read the Deployment may not be allowed to read its Secret. The checksum is therefore slow to compute
+    and truncated, to prevent guessing a secret by brute force.
     """
     content = json.dumps([files, secrets], sort_keys=True).encode()
-    return hashlib.pbkdf2_hmac("sha256", content, salt.encode(), _ROUNDS).hex()[:12]
+    return hashlib.pbkdf2_hmac("sha256", content, salt.encode(), _PBKDF2_ITERATIONS).hex()[:12]
 
 
 def _topologies_in(file: str, text: str) -> Iterator[tuple[str, Any]]:
     if text.startswith("$ANSIBLE_VAULT"):
         raise PluginError(
-            f"{file}: is encrypted with Ansible Vault as a whole, so its needs are unknown; encrypt only"
-            " the values in it, or give them as schedule_secrets"
+            f"{file}: is fully encrypted with Ansible Vault, so the permissions that it needs are unknown. Encrypt only"
+            " its secret values, or pass them in schedule_secrets."
         )
     try:
-        content = yaml.load(text, TagLoader)  # noqa: S506 - a safe one
+        content = yaml.load(text, TagLoader)  # noqa: S506 - a safe loader
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         where = f"line {mark.line + 1}: " if mark else ""
         raise PluginError(f"{file}: is not YAML: {where}{getattr(error, 'problem', None) or 'unreadable'}") from None
     topologies = content.get("topologies") if isinstance(content, Mapping) else None
     if not isinstance(topologies, Mapping) or not topologies:
-        raise PluginError(f"{file}: topologies: is required, a dictionary from name to options")
+        raise PluginError(f"{file}: topologies: is required and must map each topology name to its options")
     for topology, options in topologies.items():
         try:
             check_name(topology)
@@ -141,14 +140,14 @@ def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
     for path, value in secrets_in(TOPOLOGY_SPEC, options):
         if not isinstance(value, VaultEncrypted) and not _is_template(value):
             raise PluginError(
-                f"{subject}: {'.'.join(path)}: is in the clear (not shown), and would be in a ConfigMap; give it in"
-                " schedule_secrets and read it from there, as in"
+                f"{subject}: {'.'.join(path)}: is a plain-text secret and would be stored in a ConfigMap. Pass it in"
+                " schedule_secrets and read it from there, for example with"
                 " \"{{ lookup('ansible.builtin.file', lookup('ansible.builtin.env', 'CHAT_COOKIE_FILE')) }}\""
             )
 
 
 def _namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]:
-    """The namespaces in which the topology needs the pod's service account."""
+    """Return the namespaces in which the topology uses the pod's service account."""
     if not strategies.options_of(_text(subject, "strategy", options)).asks_kubernetes:
         return []
     config = _dictionary(subject, options, "config")
@@ -157,19 +156,19 @@ def _namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]
     option = "namespaces" if config.get("namespaces") else "namespace"
     given = config.get(option) or own
     if _is_template(given):
-        raise _untold(subject, f"config.{option}")
+        raise _template_error(subject, f"config.{option}")
     found = list_of([given]) if isinstance(given, str) else given
     if not isinstance(found, list):
-        raise PluginError(f"{subject}: config.{option}: {given!r} is not a name of a namespace")
+        raise PluginError(f"{subject}: config.{option}: {given!r} is not a valid namespace name")
     for namespace in found:
         if _is_template(namespace):
-            raise _untold(subject, f"config.{option}")
+            raise _template_error(subject, f"config.{option}")
         if not is_label(namespace):
-            raise PluginError(f"{subject}: config.{option}: {namespace!r} is not a name of a namespace")
+            raise PluginError(f"{subject}: config.{option}: {namespace!r} is not a valid namespace name")
     return list(dict.fromkeys(found))
 
 
-def _rights(
+def _permissions(
     subject: str, options: Mapping[str, Any], loops: bool, watch: bool | str
 ) -> Iterator[tuple[tuple[str, str], tuple[str, ...]]]:
     config = _dictionary(subject, options, "config")
@@ -180,7 +179,7 @@ def _rights(
     resource = RESOURCES[lookup]
     watching = loops and _may_watch(subject, watch, options.get("watch"))
     yield (resource.group, resource.plural), ("list", "watch") if watching else ("list",)
-    # Pods are listed before a prune, to see which members still run, and by a transport to undesired members.
+    # Pods are listed to check before a prune whether a member still runs, and to forward ports to unlisted members.
     yield ("", "pods"), ("list",)
     if lookup != "pods":
         yield ("", "services"), ("list",)
@@ -190,9 +189,7 @@ def _rights(
 
 
 def _may_watch(subject: str, for_all: bool | str, own: Any) -> bool:
-    """
-    :param for_all: for all topologies, see :func:`roles_of`; ``own``: of this one.
-    """
+    """Whether a topology may watch its source, given the schedule's setting ``for_all`` and its ``own``."""
     try:
         watch = watch_of(for_all)
         if watch is None and own is not None and not _is_template(own):
@@ -205,7 +202,7 @@ def _may_watch(subject: str, for_all: bool | str, own: Any) -> bool:
 def _dictionary(subject: str, options: Mapping[str, Any], option: str) -> Mapping[str, Any]:
     value = options.get(option) or {}
     if _is_template(value):
-        raise _untold(subject, option)
+        raise _template_error(subject, option)
     if not isinstance(value, Mapping):
         raise PluginError(f"{subject}: {option}: is a {type(value).__name__}, not a dictionary")
     return value
@@ -214,17 +211,17 @@ def _dictionary(subject: str, options: Mapping[str, Any], option: str) -> Mappin
 def _text(subject: str, option: str, options: Mapping[str, Any]) -> Any:
     value = options.get(option.rpartition(".")[2])
     if _is_template(value):
-        raise _untold(subject, option)
+        raise _template_error(subject, option)
     return value
 
 
-def _untold(subject: str, option: str) -> PluginError:
+def _template_error(subject: str, option: str) -> PluginError:
     return PluginError(
-        f"{subject}: {option}: is a template, so the rights that it needs are unknown before it runs in the pod;"
-        f" write the value, or {_WAY_OUT}"
+        f"{subject}: {option}: is a template, so the permissions that it needs are unknown until the pod runs."
+        " Use a literal value, or set schedule_kubernetes_roles to the RBAC rules for each namespace."
     )
 
 
 def _is_template(value: Any) -> bool:
-    """Whether it is a template, or a secret that can only be read in the pod."""
+    """Whether the value is a template or a Vault secret, which can be resolved only in the pod."""
     return isinstance(value, str) and (isinstance(value, VaultEncrypted) or bool(_TEMPLATE.search(value)))

@@ -9,115 +9,122 @@ argument_specs:
     author:
       - The selfheal.cluster maintainers (@selfheal)
     description:
-      - Connects the nodes that are missing in a cluster and prunes those that no longer belong. See
-        M(selfheal.cluster.membership) for the full meaning of each variable.
+      - Connects missing nodes to a cluster and prunes members that no longer belong. Most variables are options of
+        M(selfheal.cluster.membership) with the prefix C(topology_). That module documents their values and defaults.
       - The inventory plugin P(selfheal.cluster.nodes#inventory) sets these variables on the hosts of the group C(topologies). On any other
         host set them yourself.
       - The role sets the variable C(converge_result) to the result of the module.
-      - Your own task files can be called for each node that joined or left, and can take the place of the driver. The
-        guide R(to the role,ansible_collections.selfheal.cluster.docsite.role) shows how.
+      - Hooks are your own task files that run when a node joins or leaves, or the verdict changes. Task files can also
+        replace the driver. R(The guide to the role,ansible_collections.selfheal.cluster.docsite.role) shows how.
     options: &options
       topology_name:
-        description: The name of the topology. Every message begins with it. The default is the name of the host.
+        description: The name of the topology, used in messages. The default is the name of the host.
         type: str
       topology_strategy:
-        description: Where the list of desired nodes comes from.
+        description: The source that lists the nodes that should be in the cluster, such as V(dns) or V(kubernetes).
         type: str
         required: true
       topology_config:
         description: The options of the strategy.
         type: dict
       topology_driver:
-        description: How the actual membership is read and changed.
+        description: The kind of cluster, V(erlang) (the default), V(ejabberd), V(etcd), V(rabbitmq) or V(exec).
         type: str
       topology_driver_config:
         description: The options of the driver.
         type: dict
       topology_connect:
-        description: The call or command of the driver that connects.
+        description: The driver's call or command that connects two nodes.
         type: list
         elements: raw
       topology_disconnect:
-        description: The call or command of the driver that disconnects.
+        description: The driver's call or command that disconnects two nodes.
         type: list
         elements: raw
       topology_list_nodes:
-        description: The call or command of the driver that lists peers.
+        description: The driver's call or command that lists a node's peers.
         type: list
         elements: raw
       topology_policy:
-        description: What a plan may do.
+        description: The limits on what a run may change, such as C(max_prune) and C(protect).
         type: dict
       topology_max_rounds:
-        description: How many rounds may be made until the cluster has converged.
+        description: The maximum number of rounds in one run. A round reads the cluster, plans, and applies the plan.
         type: int
       topology_fail_on:
-        description: The verdicts that make the role fail, once all else is done.
+        description: The verdicts that make the role fail after it has done all its work.
         type: list
         elements: str
       topology_full:
-        description: Whether C(converge_result) has all views if the cluster is large.
+        description: Whether C(converge_result) includes every member's view in a cluster of more than 50 members.
         type: bool
       topology_duration:
         description:
-          - How long to continue after the first run, such as V(1h). The default is 0, which is one run.
-          - The task files of O(topology_on_join), O(topology_on_leave) and O(topology_on_verdict) are called at the end of this time.
+          - How long to keep running as a loop after the first run, such as V(1h). The default is 0, which means a
+            single run.
+          - The hooks O(topology_on_join), O(topology_on_leave) and O(topology_on_verdict) run only when the loop has
+            ended.
         type: str
       topology_interval:
         description: With O(topology_duration), the time from one run to the next, or V(ttl) for the time to live of the DNS records.
         type: str
       topology_lock_timeout:
-        description: How long to wait for another run that changes the cluster.
+        description: How long to wait for the lock while another run is changing the cluster.
         type: str
       topology_memory:
-        description: The folder in which the runs of this topology remember what those before them saw and did, or V(false).
+        description: The state directory that the runs of this topology share, or V(false) to store no state.
         type: str
       topology_paused_until:
-        description: A time before which runs look at the cluster and change nothing, such as V(2026-12-24T18:00:00Z).
+        description: Pauses changes until this time, such as V(2026-12-24T18:00:00Z). Runs still read the cluster.
         type: str
       topology_watch:
         description:
-          - With O(topology_duration), whether a run follows each change of the source at once. V(auto), the default, does so if the
-            source can be watched, which only the strategy C(kubernetes) supports. V(true) with another strategy polls and gives a warning.
+          - With O(topology_duration), whether to start a run as soon as the source changes. V(auto), the default,
+            watches if the strategy supports it, which only C(kubernetes) does. V(true) with any other strategy warns
+            and polls instead.
         type: str
       topology_on_join:
         description:
           - A task file that is included once for each node that joined, with the event in C(converge_event).
-          - A relative path starts at O(topology_directory).
+          - The path of this and every other task file is relative to O(topology_directory).
         type: str
       topology_on_leave:
-        description: The same for each node that left.
+        description: A task file that is included once for each node that left, with the event in C(converge_event).
         type: str
       topology_on_verdict:
         description:
-          - The same for each change of the verdict. C(converge_event) has the verdicts C(before) and C(after).
-          - C(before) is the verdict of the last run, or without a memory that at the beginning of this one.
-          - With O(topology_duration) each change in that time counts.
+          - A task file that is included for each change of the verdict. C(converge_event) has the verdicts C(before)
+            and C(after).
+          - C(before) is the previous run's verdict. Without stored state, it is the verdict at the start of this run.
+          - With O(topology_duration) it is included for every change during the loop.
         type: str
       topology_on_awaiting_start:
         description:
-          - For a cluster that keeps a table of its members, such as that of the driver C(etcd). A task file that starts a member that was added.
-          - It is included for each of them with the name C(node) and the environment C(start) in C(converge_event), and then the cluster is
-            converged again. In check mode it is not included.
+          - For clusters with a member table, such as etcd. A task file that starts a member that has just been added.
+          - It is included once for each such member. C(converge_event) has the member's name in C(node) and its
+            environment variables in C(start). The cluster is then converged again. It is not included in check mode,
+            and cannot be combined with O(topology_duration).
         type: str
       topology_list_nodes_tasks:
         description:
-          - A task file that asks the nodes in C(converge_nodes) for their peers and sets C(converge_views), C(converge_unreachable)
-            and C(converge_down). It also runs in check mode, so it must change nothing.
-          - It replaces the driver, together with O(topology_connect_tasks) and O(topology_disconnect_tasks).
+          - A task file that queries the nodes in C(converge_nodes) for their peers and sets C(converge_views),
+            C(converge_unreachable) and C(converge_down). It also runs in check mode, so it must change nothing.
+          - Together with O(topology_connect_tasks) and O(topology_disconnect_tasks), which are then required, it
+            replaces the driver.
         type: str
       topology_connect_tasks:
-        description: A task file that makes one connect, with the action in C(converge_action).
+        description: A task file that connects one node. C(converge_action) has the C(observer) and the C(node).
         type: str
       topology_disconnect_tasks:
-        description: A task file that makes one disconnect, with the action in C(converge_action).
+        description: A task file that disconnects one node. C(converge_action) has the C(observer) and the C(node).
         type: str
       topology_facts:
-        description: Facts about the cluster that the task files read and change.
+        description: How the cluster behaves, if task files replace the driver.
         type: dict
         options:
           reversible:
-            description: Whether a connect brings back a live member that was disconnected. Then live members may be pruned.
+            description: Whether a connect can bring back a live member that was disconnected. If so, live members may
+              be pruned.
             type: bool
             default: false
           transitive:
@@ -126,14 +133,16 @@ argument_specs:
             default: false
       topology_own_variables:
         description:
-          - Patterns of your own variables whose names look like a typo of ours. Without it, a near miss of a C(topology_) variable, or
-            a nested key such as C(topology_prune), is an error. A near miss of another variable of the roles gives a warning.
+          - Patterns for your own variables whose names resemble this collection's, so that they are not reported as
+            typos.
+          - Otherwise a near miss of a C(topology_) variable, or a nested key written as a variable (such as
+            C(topology_prune)), is an error. A near miss of any other role variable causes a warning.
         type: list
         elements: str
       topology_directory:
         description:
-          - The directory at which relative paths of task files start. The default is the directory of the playbook.
-          - On the hosts of an inventory file it is the directory of that file.
+          - The base directory for relative paths of task files. The default is the directory of the playbook.
+          - For a topology from an inventory file, it is the directory of that file.
         type: str
   status:
     short_description: Show one topology
@@ -141,6 +150,6 @@ argument_specs:
     author:
       - The selfheal.cluster maintainers (@selfheal)
     description:
-      - Shows which nodes are in the cluster and what would heal it, and changes nothing.
+      - Prints the members of the cluster and the changes that it needs, without changing anything.
       - It sets the variable C(converge_result) to the result of M(selfheal.cluster.membership_info).
     options: *options

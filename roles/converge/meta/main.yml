@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 galaxy_info:
   author: The selfheal.cluster maintainers
-  description: Connect the nodes that are missing in a cluster, and prune those that no longer belong
+  description: Connect missing nodes to a cluster and prune members that no longer belong
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

@@ -2,14 +2,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the options of task files and of loops
+- name: Validate the hook, task file and loop options
   selfheal.cluster.playbook_step:
     step: check_options
 
-- name: Converge the topology and run the task files of its events
+- name: Converge the topology and run its hooks
   block:
     - name: Converge the topology
-      ansible.builtin.include_tasks: "{{ 'task_files/start' if __converge_has_own_tasks else 'driver/converge' }}.yml"
+      ansible.builtin.include_tasks: "{{ 'task_files/start' if __converge_has_task_files else 'driver/converge' }}.yml"
 
     - name: Start the members that were added
       ansible.builtin.include_tasks: hooks/start_members.yml
@@ -20,12 +20,12 @@
         msg: >-
           {{ __converge_name }}:
           {{ (__converge_summary ~ '; ' ~ __converge_done) if ansible_check_mode else (__converge_done ~ '; now ' ~ __converge_summary) }}
-      # The module says itself what it would change, and tasks that were left out can't
-      changed_when: ansible_check_mode and __converge_has_own_tasks and converge_result.changed
+      # The module reports its own predicted changes in check mode, but skipped task files cannot
+      changed_when: ansible_check_mode and __converge_has_task_files and converge_result.changed
       vars:
         __converge_islands: "{{ converge_result.islands | length }}"
         __converge_largest: "{{ converge_result.desired | intersect(converge_result.islands | first | default([])) | length }}"
-        # Links alone may be no cluster, see the reasons
+        # If there are reasons, the nodes may be fully linked without forming a cluster
         __converge_joined: one {{ 'mesh' if converge_result.reasons and not converge_result.keeps_table else 'cluster' }}
         __converge_parts: "{{ ' clusters' if converge_result.keeps_table else ' islands' }}"
         __converge_summary: >-
@@ -37,8 +37,8 @@
           {{ 'prune ' if ansible_check_mode else 'pruned ' }}{{ converge_result.pruned | map(attribute='node') | unique | length -}}
           {{ ', refused ' ~ converge_result.refused | length if converge_result.refused else '' }}
 
-  # Also for what was done before something failed
+  # Hooks also run for the changes that were made before a failure
   always:
-    - name: Run the task files of the events
+    - name: Run the event hooks
       ansible.builtin.include_tasks: hooks/events.yml
       when: __converge_events | length > 0

@@ -5,7 +5,7 @@
 - name: Read the cluster
   ansible.builtin.include_tasks: read.yml
 
-- name: Show the cluster and what would heal it
+- name: Show the cluster and the planned changes
   ansible.builtin.debug:
     msg: "{{ converge_result.picture + [''] + converge_result.reasons + ((__converge_plan or '').splitlines() or __converge_nothing) }}"
   vars:

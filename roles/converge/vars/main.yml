@@ -4,8 +4,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 __converge_name: "{{ topology_name | default(inventory_hostname) }}"
 
-# The task files as the topology names them; __converge_files has their full paths
-__converge_named:
+# The task file paths as configured. __converge_files has the absolute paths.
+__converge_configured_files:
   on_join: "{{ topology_on_join | default('', true) }}"
   on_leave: "{{ topology_on_leave | default('', true) }}"
   on_verdict: "{{ topology_on_verdict | default('', true) }}"
@@ -13,22 +13,22 @@ __converge_named:
   list_nodes_tasks: "{{ topology_list_nodes_tasks | default('', true) }}"
   connect_tasks: "{{ topology_connect_tasks | default('', true) }}"
   disconnect_tasks: "{{ topology_disconnect_tasks | default('', true) }}"
-__converge_given: "{{ __converge_named | dict2items | selectattr('value') | map(attribute='key') }}"
-# On the hosts of an inventory file topology_directory is the directory of that file
+__converge_given: "{{ __converge_configured_files | dict2items | selectattr('value') | map(attribute='key') }}"
+# For a topology from an inventory file, topology_directory is the directory of that file
 __converge_directory: "{{ topology_directory | default(playbook_dir) }}"
 __converge_files: >-
-  {{ dict(__converge_given | zip([__converge_directory] | product(__converge_given | map('extract', __converge_named) | map('expanduser'))
+  {{ dict(__converge_given | zip([__converge_directory] | product(__converge_given | map('extract', __converge_configured_files) | map('expanduser'))
                                  | map('path_join'))) }}
-__converge_has_own_tasks: "{{ __converge_given | intersect(['list_nodes_tasks', 'connect_tasks', 'disconnect_tasks']) | length > 0 }}"
+__converge_has_task_files: "{{ __converge_given | intersect(['list_nodes_tasks', 'connect_tasks', 'disconnect_tasks']) | length > 0 }}"
 
 # The option that names the hook of each event
-__converge_file_of: {joined: on_join, left: on_leave, verdict_changed: on_verdict, awaiting_start: on_awaiting_start}
+__converge_hook_options: {joined: on_join, left: on_leave, verdict_changed: on_verdict, awaiting_start: on_awaiting_start}
 # The events that have a hook
 __converge_events: >-
   {{ converge_result.events | default([])
-     | selectattr('event', 'in', __converge_file_of | dict2items | selectattr('value', 'in', __converge_given) | map(attribute='key')) }}
+     | selectattr('event', 'in', __converge_hook_options | dict2items | selectattr('value', 'in', __converge_given) | map(attribute='key')) }}
 
-# The members that were added and have to be started, if there is a file that does it
+# The added members that on_awaiting_start has to start
 __converge_awaiting: >-
   {{ converge_result.table.members | default([]) | selectattr('state', 'eq', 'unstarted')
      | selectattr('name', 'in', converge_result.refused | default([]) | selectattr('reason', 'eq', 'awaiting_start') | map(attribute='node'))

@@ -4,18 +4,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: Show all topologies of a play on one page, and as metrics
+    short_description: Write a status page and Prometheus metrics for all topologies of a play
     version_added: 0.1.0
     author:
       - The selfheal.cluster maintainers (@selfheal)
     description:
-      - Writes one HTML page and one file of Prometheus metrics for all hosts of the play. Use it in a play after the one with
-        P(selfheal.cluster.converge#role).
+      - Writes one HTML page and one file of Prometheus metrics for all hosts of the play. Use it in a separate play,
+        after the play that runs P(selfheal.cluster.converge#role).
       - The page also shows topologies whose run failed or whose host was unreachable.
       - The playbooks C(selfheal.cluster.converge) and C(selfheal.cluster.status) write the same files if O(report_page) or
         O(report_metrics) is set.
-      - The files are written on the control node in each run, and each is replaced in one step. The task is changed only if
-        something other than the times in them is new.
+      - The files are replaced atomically on every run, on the controller and as the user who runs Ansible. The task
+        reports a change only if something other than timestamps differs. In check mode nothing is written.
     options:
       report_page:
         description: The file for the page. O(report_page) or O(report_metrics) is required.
@@ -30,7 +30,7 @@ argument_specs:
         type: str
         default: Clusters
       report_refresh:
-        description: After what time browsers load the page again, such as V(30s). V(0) is for never.
+        description: How often a browser reloads the page, such as V(30s). V(0) turns reloading off.
         type: raw
         default: 0
       report_mode:
@@ -39,11 +39,10 @@ argument_specs:
         default: "0644"
       report_results:
         description:
-          - The results to show, by the names of the topologies. By default they are the C(converge_result) of each host of
-            the play.
+          - The results to show, keyed by topology name. The default is C(converge_result) of each host in the play.
         type: dict
       report_failures:
         description:
-          - The reasons of failed runs, by the names of the topologies, for results that do not contain them. By default they are the
-            C(converge_failure) of each host of the play, which the playbooks set.
+          - The error messages of failed runs whose results contain none, keyed by topology name. The default is
+            C(converge_failure) of each host in the play, which the collection's playbooks set.
         type: dict

@@ -9,11 +9,13 @@ argument_specs:
     author:
       - The selfheal.cluster maintainers (@selfheal)
     description:
-      - Has the topologies of inventory files converged periodically, by a systemd timer or service, by cron, by Kubernetes or by AWX.
-      - Applying the role again changes nothing. O(schedule_state=absent) removes everything that it made.
+      - Runs the converge playbook periodically for the topologies in inventory files, with a systemd timer or service,
+        cron, Kubernetes or AWX.
+      - The role is idempotent. O(schedule_state=absent) removes everything that it created.
+      - The playbook C(selfheal.cluster.schedule) applies the role to localhost, or to the hosts in C(schedule_hosts).
     options:
       schedule_backend:
-        description: What runs the playbook.
+        description: The scheduler that runs the playbook.
         type: str
         required: true
         choices: [systemd, cron, kubernetes, awx]
@@ -23,70 +25,82 @@ argument_specs:
         choices: [present, absent]
         default: present
       schedule_name:
-        description: The name of the schedule. The names of all its objects are made from it, so each schedule needs a name of its own.
+        description: The name of the schedule, of up to 52 lower-case letters, digits and dashes. Its units, files and
+          objects are named after it, so it must be unique.
         type: str
         default: selfheal
       schedule_inventories:
         description:
-          - Inventory files on the control host. Their names end in C(cluster.yml). They are copied to where the playbook runs.
+          - The inventory files on the controller. Their names must end in C(cluster.yml). They are copied to where the
+            playbook runs.
+          - A relative path starts at the directory in which C(ansible-playbook) was started.
           - The backend C(awx) reads them from a project instead, see O(schedule_awx_inventories).
         type: list
         elements: path
         default: []
       schedule_playbook:
-        description: The playbook that is run. The default has all topologies of the files in one process.
+        description: The playbook to run. The default converges all topologies in one process.
         type: str
         default: selfheal.cluster.converge
       schedule_interval:
-        description: The time between two runs, such as V(60) or V(5m), and with O(schedule_loop) between two full rounds.
+        description:
+          - The time between runs, such as V(60) or V(5m). With O(schedule_loop) it is the interval of the loop.
+          - The backends C(cron) and C(kubernetes) (without a loop) need whole minutes that divide an hour, or whole
+            hours that divide a day. The backend C(awx) needs whole minutes that divide a day.
         type: raw
         default: 60
       schedule_deadline:
-        description: The time after which a run is stopped. With O(schedule_loop), the time by which it may exceed its duration.
+        description: The time after which a run is killed. With O(schedule_loop), how long the process may exceed
+          O(schedule_loop_duration).
         type: raw
         default: 300
       schedule_loop:
         description:
-          - Whether one process runs continuously and keeps its connections to the members. By default each run is a process of its own.
+          - Whether one process runs continuously and keeps its connections to the members open. By default each run
+            starts a new process.
           - The backends C(systemd) and C(kubernetes) support it.
         type: bool
         default: false
       schedule_loop_duration:
-        description: The time after which the process of O(schedule_loop) ends by itself and is replaced by a new one.
+        description: With O(schedule_loop), how long each process runs before it exits and is replaced. The backend
+          C(kubernetes) requires at least 10 minutes.
         type: raw
         default: 3600
       schedule_watch:
         description:
           - With O(schedule_loop), whether a topology is converged at once when its source reports a change.
-          - V(auto) uses the option C(watch) of each topology. Its default is to watch if the source can be watched. V(true) watches every
-            source that can be watched, V(false) none.
+          - V(auto) uses each topology's option C(watch), which by default watches if the strategy supports it. V(true)
+            watches every source that supports it. V(false) watches none.
         type: str
         default: auto
       schedule_secrets:
         description:
-          - Secrets that the inventory files need, by name. Each is written to a file that only the run can read. The environment variable of this
-            name with C(_FILE) appended contains its path. So an inventory file sets C(cookie_file) with the lookup P(ansible.builtin.env#lookup) of
-            C(CHAT_COOKIE_FILE).
+          - The secrets that the inventory files need, keyed by name. Each is written to a file that only the run can
+            read, and the environment variable C(<name>_FILE) holds its path.
+          - For example, with a secret C(CHAT_COOKIE), set C(cookie_file) in the inventory file to the
+            P(ansible.builtin.env#lookup) lookup of C(CHAT_COOKIE_FILE).
         type: dict
         default: {}
         no_log: true
       schedule_memory_claim:
         description:
-          - For the backend C(kubernetes), a PersistentVolumeClaim of the namespace in which runs remember what those before them saw and did.
-          - Without one each Job begins anew, and so does each pod of O(schedule_loop). The role then says what single runs will never do.
+          - For the backend C(kubernetes). An existing PersistentVolumeClaim in the namespace, which holds the state
+            directory.
+          - Without it, each Job (or each pod with O(schedule_loop)) starts with no stored state, and the role prints
+            the resulting limits.
         type: str
         default: ""
       schedule_memory_path:
         description:
-          - For the backend C(awx), a directory of the execution environment in which jobs remember what those before them saw and did. An administrator
-            has to mount something there that outlives a job, see the guide.
-          - Without one each job begins anew. The role then says what it will never do.
+          - For the backend C(awx). The absolute path of the state directory in the execution environment. An AWX
+            administrator must mount persistent storage there.
+          - Without it, each job starts with no stored state, and the role prints the resulting limits.
         type: str
         default: ""
       schedule_ansible_playbook:
         description:
           - For the backends C(systemd) and C(cron), the path of C(ansible-playbook) on the host. The default is the first one on the PATH there.
-          - The user of the runs has to be able to read and run it.
+          - The user that runs the playbook must be able to read and execute it.
         type: path
       schedule_collections_path:
         description:
@@ -94,21 +108,25 @@ argument_specs:
             colons. The default is Ansible's own search path on the host.
         type: str
       schedule_systemd_user:
-        description: The user of the runs. By default systemd creates a temporary user for each run (C(DynamicUser)), which owns no other files.
+        description: The user that runs the playbook. By default systemd creates a temporary user for each run
+          (C(DynamicUser)), which owns no other files.
         type: str
       schedule_systemd_settings:
         description:
-          - More lines for the section C([Service]) of the unit. They come after its own, and can relax restrictions, as with C(ProtectHome=read-only).
+          - Extra settings for the unit's C([Service]) section. They follow the role's settings, so they can relax
+            restrictions, as C(ProtectHome=read-only) does.
           - A list gives one line for each value.
-          - In C(Environment), a C(%) in a URL stays text. Elsewhere the specifiers of systemd, such as C(%d), keep their meaning.
+          - In C(Environment), a C(%) inside a URL is literal. Elsewhere systemd specifiers such as C(%d) keep their
+            meaning.
         type: dict
         default: {}
       schedule_systemd_start:
-        description: Whether the units are started now. Set V(false) when you build an image, where systemd does not run. They start at the next boot.
+        description: Whether to start the units now. Set V(false) when building an image in which systemd is not
+          running. The units then start at the next boot.
         type: bool
         default: true
       schedule_cron_user:
-        description: The user of the runs, who owns the secrets.
+        description: The user that runs the playbook and owns the secret files.
         type: str
         default: root
       schedule_cron_log:
@@ -130,55 +148,61 @@ argument_specs:
         type: str
       schedule_kubernetes_roles:
         description:
-          - The rules of a Role for each namespace, as Kubernetes defines them. By default they follow from the inventory files and are exactly those that
-            discovery with the pod's service account needs.
-          - Set them if the namespace, the lookup or the transport of a topology is a template. If there is no role at all, the pod gets no token.
+          - The RBAC rules to grant, keyed by namespace. By default the role derives the minimal rules from the
+            inventory files.
+          - Set this if a topology's namespace, lookup or transport is a template. If there are no rules at all, the pod
+            gets no service account token.
         type: dict
       schedule_kubernetes_user:
-        description: The number of the user and of the group of the container. With 0 the cluster chooses them, as OpenShift requires.
+        description: The user ID and group ID of the container. With 0 the cluster assigns them, as OpenShift requires.
         type: int
         default: 1000
       schedule_kubernetes_resources:
-        description: What the container requests, and its limits.
+        description: The resource requests and limits of the container.
         type: dict
         default: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 512Mi}}
       schedule_kubernetes_failed_jobs:
-        description: How many failed Jobs of the CronJob are kept, for a day at most.
+        description: How many failed Jobs of the CronJob to keep. They are deleted after a day in any case.
         type: int
         default: 3
       schedule_kubernetes_pod_spec:
-        description: More fields for the specification of the pod, such as C(imagePullSecrets), C(nodeSelector) and C(tolerations).
+        description: Extra fields for the pod spec, such as C(imagePullSecrets), C(nodeSelector) and C(tolerations).
         type: dict
         default: {}
       schedule_kubernetes_ansible_cfg:
         description:
-          - The text of an C(ansible.cfg) that replaces the one of the image. With an empty text the one of the image is used.
-          - By default a loop gets one that lowers Ansible's internal polling from a thousand to ten times a second.
+          - The contents of an C(ansible.cfg) that replaces the image's configuration. If it is empty, the image's
+            configuration is used.
+          - With O(schedule_loop) the default lowers Ansible's internal polling from a thousand to ten times a second.
+            Otherwise the default is empty.
         type: str
       schedule_kubernetes_output:
         description:
-          - A directory on the host of the play. The manifests are written to it, each to a file of its own, and are not applied.
+          - A directory on the play's host. If it is set, the manifests are written there, one per file, instead of
+            being applied.
           - A relative path starts at the directory in which C(ansible-playbook) was started.
-          - The Secret is not written. Create it yourself, with the name of the schedule and the keys of O(schedule_secrets). The values there are ignored.
+          - The Secret is not written. Create it yourself, with the name of the schedule and the keys of
+            O(schedule_secrets). The values in O(schedule_secrets) are ignored.
         type: path
       schedule_kubernetes_kubeconfig:
-        description: The kubeconfig for the API to which the objects are applied. This and the next options mean the same as in M(kubernetes.core.k8s).
+        description: The kubeconfig with which the role applies the objects. This and the other connection options work
+          as in M(kubernetes.core.k8s).
         type: path
       schedule_kubernetes_context:
         description: The context in the kubeconfig.
         type: str
       schedule_kubernetes_host:
-        description: The URL of the API.
+        description: The URL of the Kubernetes API server.
         type: str
       schedule_kubernetes_api_key:
-        description: The token for it.
+        description: The bearer token for the Kubernetes API server.
         type: str
         no_log: true
       schedule_kubernetes_ca_cert:
-        description: A file with the certificates of the authorities that may sign the certificate of the API.
+        description: A file with the CA certificates that verify the API server's certificate.
         type: path
       schedule_kubernetes_validate_certs:
-        description: Whether the certificate of the API is verified.
+        description: Whether to verify the API server's certificate.
         type: bool
       schedule_awx_host:
         description: The address of AWX, such as C(https://awx.example.net). The default is the environment variable C(CONTROLLER_HOST).
@@ -188,7 +212,8 @@ argument_specs:
         type: str
         no_log: true
       schedule_awx_username:
-        description: An administrator of AWX, if O(schedule_awx_token) is not set. The default is the environment variable C(CONTROLLER_USERNAME).
+        description: The user name of an AWX administrator, used if O(schedule_awx_token) is not set. The default is the
+          environment variable C(CONTROLLER_USERNAME).
         type: str
       schedule_awx_password:
         description: The password of O(schedule_awx_username). The default is the environment variable C(CONTROLLER_PASSWORD).
@@ -200,8 +225,10 @@ argument_specs:
         default: true
       schedule_awx_organization:
         description:
-          - The organization that owns the objects. The role makes it if it does not exist. The default is O(schedule_name).
-          - The role does not change an organization that it did not make. Such an organization needs a Galaxy credential.
+          - The AWX organization that owns the objects. The role creates it if it does not exist. The default is
+            O(schedule_name).
+          - The role does not modify an organization that it did not create. Such an organization must already have a
+            Galaxy credential.
         type: str
       schedule_awx_galaxy_credentials:
         description:
@@ -220,7 +247,7 @@ argument_specs:
         choices: [always, missing, never]
         default: missing
       schedule_awx_image_credential:
-        description: The credential of AWX for the registry of the image, if it requires one.
+        description: The name of the AWX credential for the image's registry, if the registry requires one.
         type: str
       schedule_awx_project_url:
         description: The git repository with the inventory files and the playbook. Required with the backend C(awx).
@@ -231,7 +258,7 @@ argument_specs:
         type: str
         default: ""
       schedule_awx_project_credential:
-        description: The credential of AWX for the repository, if it requires one.
+        description: The name of the AWX credential for the repository, if the repository requires one.
         type: str
       schedule_awx_inventories:
         description: The inventory files, each a path in the repository that ends in C(cluster.yml). Required with the backend C(awx).
@@ -239,28 +266,32 @@ argument_specs:
         elements: str
         default: []
       schedule_awx_playbook:
-        description: The path of the playbook in the repository. AWX cannot run a playbook of a collection, so this file imports C(selfheal.cluster.converge).
+        description: The path of the playbook in the repository. AWX cannot run a collection's playbook directly, so
+          this file must import C(selfheal.cluster.converge).
         type: str
         default: converge.yml
       schedule_awx_cache:
-        description: How long the project and the inventory are used without an update. After that they are updated before a job, which delays it.
+        description: How long AWX caches the project and the inventory. After that it updates them before the next job,
+          which delays that job.
         type: raw
         default: 300
       schedule_awx_update_timeout:
-        description: The time after which AWX gives up an update of the project or of the inventory.
+        description: The timeout for an update of the project or the inventory.
         type: raw
         default: 600
       schedule_awx_forks:
         description:
-          - How many topologies with tasks of their own a job works on at the same time. All others it converges side by side in any case.
+          - The forks of a job. They limit only topologies that need their own tasks, such as hooks. All other
+            topologies always run concurrently.
         type: int
         default: 10
       schedule_awx_slices:
-        description: The number of jobs into which a run is split. Each has a share of the topologies, and AWX distributes them to its execution nodes.
+        description: The number of job slices. Each slice handles a share of the topologies, and AWX distributes the
+          slices among its execution nodes.
         type: int
         default: 1
       schedule_awx_credentials:
-        description: The names of further credentials for the jobs, such as that of a vault.
+        description: The names of additional AWX credentials for the jobs, such as a Vault credential.
         type: list
         elements: str
         default: []
@@ -271,8 +302,9 @@ argument_specs:
         default: []
       schedule_awx_survey:
         description:
-          - Questions whose answers a launch may set as variables, each as in AWX's survey specification. Without one a launch sets no variables.
-          - A scheduled job uses their defaults, so none may be required without a default.
+          - The questions of an AWX survey, which lets a user set variables when launching a job. Without a survey, a
+            launch cannot set variables.
+          - Scheduled jobs use the default answers, so every required question needs a default.
         type: list
         elements: dict
         default: []
@@ -286,7 +318,7 @@ argument_specs:
             type: str
             required: true
           question_description:
-            description: More about it.
+            description: A longer explanation of the question.
             type: str
           type:
             description: The kind of answer.
@@ -298,15 +330,16 @@ argument_specs:
             type: list
             elements: str
           default:
-            description: The answer of scheduled jobs.
+            description: The default answer, which scheduled jobs use.
             type: raw
           required:
-            description: Whether it has to be answered.
+            description: Whether an answer is required.
             type: bool
             required: true
       schedule_awx_update_secrets:
         description:
-          - Whether O(schedule_secrets) are written again. AWX does not show whether a secret differs, so this is always a change.
-          - By default secrets are written once, when the credential is made.
+          - Whether to write O(schedule_secrets) to AWX again. AWX does not reveal whether a secret differs, so this
+            always reports a change.
+          - By default the secrets are written only when the credential is created.
         type: bool
         default: false

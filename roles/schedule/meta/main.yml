@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 galaxy_info:
   author: The selfheal.cluster maintainers
-  description: Converge topologies again and again, with systemd, cron, Kubernetes or AWX
+  description: Converge topologies periodically with systemd, cron, Kubernetes or AWX
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

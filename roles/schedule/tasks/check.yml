@@ -6,7 +6,7 @@
   ansible.builtin.assert:
     that: schedule_inventories | length > 0
     quiet: true
-    fail_msg: "{{ __schedule_subject }}: schedule_inventories: is empty, name at least one file that ends in .cluster.yml"
+    fail_msg: "{{ __schedule_subject }}: schedule_inventories: is empty. List at least one file that ends in .cluster.yml"
   when: schedule_backend != 'awx'
 
 - name: Check each inventory
@@ -18,41 +18,41 @@
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_inventories: {{ item }}:
-      {{ 'its name does not end in cluster.yml, or has other characters than letters, digits, dots, dashes and underscores'
+      {{ 'the name must end in cluster.yml and may contain only letters, digits, dots, dashes and underscores'
          if item is not regex('(^|/)[A-Za-z0-9_.-]*(?i:cluster)\.ya?ml$')
-         else 'there is no such file on the control host'
+         else 'no such file on the controller'
          if item is not exists
-         else 'another one has the same name, and they are copied to one directory' }}
+         else 'another inventory has the same name, and all are copied to one directory' }}
   loop: "{{ __schedule_inventory_files }}"
 
-- name: Check that the times are not zero
+- name: Check that the durations are not zero
   ansible.builtin.assert:
     that: __schedule_zero | length == 0
     quiet: true
-    fail_msg: "{{ __schedule_subject }}: {{ __schedule_zero | join(', ') }}: 0 is not more than 0"
+    fail_msg: "{{ __schedule_subject }}: {{ __schedule_zero | join(', ') }}: must be more than 0"
   vars:
     __schedule_zero: >-
-      {{ __schedule_times | dict2items | selectattr('value', 'eq', 0) | map(attribute='key') | reject('search', '_awx_') }}
+      {{ __schedule_durations | dict2items | selectattr('value', 'eq', 0) | map(attribute='key') | reject('search', '_awx_') }}
 
-- name: Check that the backend can loop
+- name: Check that the backend supports loops
   ansible.builtin.assert:
     that: not __schedule_loops or schedule_backend in ['systemd', 'kubernetes']
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: schedule_loop: the backend {{ schedule_backend }} starts runs and keeps none alive; leave schedule_loop out, or use the backend
-      systemd or kubernetes
+      {{ __schedule_subject }}: schedule_loop: the backend {{ schedule_backend }} does not support loops. Remove
+      schedule_loop, or use the backend systemd or kubernetes.
 
 - name: Check the value of schedule_watch
   ansible.builtin.assert:
     that: schedule_watch | string | lower in ['auto', 'true', 'false', 'yes', 'no', 'on', 'off', '1', '0']
     quiet: true
-    fail_msg: "{{ __schedule_subject }}: schedule_watch: {{ schedule_watch }} is none of auto, true and false"
+    fail_msg: "{{ __schedule_subject }}: schedule_watch: {{ schedule_watch }} is not auto, true or false"
 
-- name: Check that a schedule that watches loops
+- name: Check that schedule_watch is combined with schedule_loop
   ansible.builtin.assert:
     that: __schedule_watch != 'true' or __schedule_loops
     quiet: true
-    fail_msg: "{{ __schedule_subject }}: schedule_watch: only a process that stays can watch, set schedule_loop as well"
+    fail_msg: "{{ __schedule_subject }}: schedule_watch: only a loop can watch. Set schedule_loop as well."
 
 - name: Check each secret
   ansible.builtin.assert:
@@ -63,6 +63,6 @@
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_secrets:
-      {{ item ~ ': is empty or no text' if item is regex('^[A-Za-z_][A-Za-z0-9_]*$')
-         else item ~ ': is no name of an environment variable' }}
+      {{ item ~ ': must be a non-empty string' if item is regex('^[A-Za-z_][A-Za-z0-9_]*$')
+         else item ~ ': is not a valid environment variable name' }}
   loop: "{{ schedule_secrets.keys() | list }}"

@@ -7,22 +7,22 @@
     that: schedule_name | string is regex('^[a-z0-9]([a-z0-9-]{0,50}[a-z0-9])?$')
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: schedule_name: is not of 1 to 52 lower-case letters, digits and dashes with a letter or digit at each end, as the
-      names of units, files and Kubernetes objects have to be
+      {{ __schedule_subject }}: schedule_name: must be 1 to 52 lower-case letters, digits and dashes, with a letter or
+      digit at each end. It is used in the names of units, files and Kubernetes objects.
 
-- name: Warn of misspelt variables
+- name: Warn about misspelt variables
   selfheal.cluster.playbook_step:
     step: find_typos
 
 - name: Check the durations
   ansible.builtin.assert:
-    that: __schedule_times.values() | select('string') | length == 0
+    that: __schedule_durations.values() | select('string') | length == 0
     quiet: true
-    fail_msg: "{{ __schedule_subject }}: {{ __schedule_times.values() | select('string') | join('; ') }}"
+    fail_msg: "{{ __schedule_subject }}: {{ __schedule_durations.values() | select('string') | join('; ') }}"
 
 - name: Check the options
   ansible.builtin.include_tasks: check.yml
   when: schedule_state == 'present'
 
-- name: Make or remove the schedule
+- name: Create or remove the schedule
   ansible.builtin.include_tasks: "{{ schedule_backend }}/{{ schedule_state }}.yml"

@@ -8,13 +8,14 @@ __schedule_kubernetes_labels:
   app.kubernetes.io/component: schedule
   app.kubernetes.io/part-of: selfheal.cluster
   app.kubernetes.io/managed-by: ansible
-# Where the Roles are: the ServiceAccount tells it, so that taking them away needs neither the inventories nor a right to search each namespace.
+# This ServiceAccount annotation lists the namespaces with Roles, so removal needs neither the inventories nor
+# cluster-wide permissions.
 __schedule_kubernetes_mark: selfheal.cluster/roles-in
 __schedule_kubernetes_comment: "{{ __schedule_marker }} ({{ schedule_kubernetes_namespace }}/{{ schedule_name }})"
 __schedule_kubernetes_files: /run/selfheal
-# A relative path starts where ansible-playbook was started, as those of the inventories.
+# A relative path starts where ansible-playbook was started, as for the inventories.
 __schedule_kubernetes_directory: "{{ schedule_kubernetes_output | regex_replace('^(?=[^/])', ('.' | realpath) ~ '/') }}"
-# Another pod where what it reads is another.
+# The checksum makes Kubernetes replace the pod when its inventories, secrets or ansible.cfg change.
 __schedule_kubernetes_annotations:
   selfheal.cluster/checksum: >-
     {{ __schedule_kubernetes_needs.checksum

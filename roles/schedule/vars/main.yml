@@ -4,23 +4,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 __schedule_subject: "schedule '{{ schedule_name }}'"
 
-# Text from the command line is no boolean, no number and no list yet.
+# Values from the command line are strings, so convert them to booleans, numbers and lists.
 __schedule_loops: "{{ schedule_loop | bool }}"
 __schedule_watch: "{{ 'auto' if schedule_watch | string | lower == 'auto' else schedule_watch | bool | string | lower }}"
-# What is said for all topologies at once, of which some cannot be watched.
+# This applies to all topologies, and some may not support watching, so true becomes auto.
 __schedule_topology_watch: "{{ {'true': 'auto', 'false': 'false'}[__schedule_watch] | default('') }}"
-# Each duration in seconds, or the text of its error.
-__schedule_times:
+# Each duration in seconds, or its error message.
+__schedule_durations:
   schedule_interval: "{{ schedule_interval | selfheal.cluster.seconds('schedule_interval', strict=false) }}"
   schedule_deadline: "{{ schedule_deadline | selfheal.cluster.seconds('schedule_deadline', strict=false) }}"
   schedule_loop_duration: "{{ schedule_loop_duration | selfheal.cluster.seconds('schedule_loop_duration', strict=false) }}"
   schedule_awx_cache: "{{ schedule_awx_cache | selfheal.cluster.seconds('schedule_awx_cache', strict=false) }}"
   schedule_awx_update_timeout: "{{ schedule_awx_update_timeout | selfheal.cluster.seconds('schedule_awx_update_timeout', strict=false) }}"
-__schedule_interval: "{{ __schedule_times.schedule_interval }}"
-__schedule_deadline: "{{ __schedule_times.schedule_deadline | round(0, 'ceil') | int }}"
-__schedule_loop_duration: "{{ __schedule_times.schedule_loop_duration | round(0, 'ceil') | int }}"
-__schedule_awx_cache: "{{ __schedule_times.schedule_awx_cache | round(0, 'ceil') | int }}"
-__schedule_awx_update_timeout: "{{ __schedule_times.schedule_awx_update_timeout | round(0, 'ceil') | int }}"
+__schedule_interval: "{{ __schedule_durations.schedule_interval }}"
+__schedule_deadline: "{{ __schedule_durations.schedule_deadline | round(0, 'ceil') | int }}"
+__schedule_loop_duration: "{{ __schedule_durations.schedule_loop_duration | round(0, 'ceil') | int }}"
+__schedule_awx_cache: "{{ __schedule_durations.schedule_awx_cache | round(0, 'ceil') | int }}"
+__schedule_awx_update_timeout: "{{ __schedule_durations.schedule_awx_update_timeout | round(0, 'ceil') | int }}"
 __schedule_given_inventories: "{{ schedule_inventories.split(',') | map('trim') | select if schedule_inventories is string else schedule_inventories }}"
 __schedule_awx_inventories: >-
   {{ schedule_awx_inventories.split(',') | map('trim') | select if schedule_awx_inventories is string else schedule_awx_inventories }}
@@ -33,50 +33,51 @@ __schedule_awx_notify: "{{ schedule_awx_notify.split(',') | map('trim') | select
 __schedule_inventory_files: "{{ __schedule_given_inventories | map('expanduser') | map('regex_replace', '^(?=[^/])', ('.' | realpath) ~ '/') }}"
 __schedule_inventory_names: "{{ __schedule_given_inventories | map('basename') }}"
 
-# Backends that run the playbook on a host of the play keep what it needs there.
+# The marker identifies the role's files on a host and must never change. The paths are for the backends systemd and
+# cron.
 __schedule_marker: "# Made by the role selfheal.cluster.schedule, which overwrites it."
 __schedule_directory: "/etc/selfheal/{{ schedule_name }}"
 __schedule_home: "/var/lib/selfheal/{{ schedule_name }}"
-# Below /var/lib, or with a DynamicUser a link there to what is below /var/lib/private
+# A directory in /var/lib. With DynamicUser it is a symlink into /var/lib/private.
 __schedule_state: "selfheal-{{ schedule_name }}"
 __schedule_path: /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
-# What files/host/look.sh found: the values of each key, none for a key that it did not print.
-__schedule_look_pairs: "{{ __schedule_look.stdout.split('\n') | map('split', '=', 1) | selectattr(1, 'defined') | groupby(0) }}"
-__schedule_seen: >-
-  {{ dict(['user', 'systemd', 'runs', 'config', 'lacks', 'programs', 'own', 'strange', 'files', 'last', 'owner', 'outdated'] | product([[]]))
-     | combine(dict(__schedule_look_pairs | map('first') | zip(__schedule_look_pairs | map('last') | map('map', 'last')))) }}
-# Ansible looks a thousand times a second whether a task has ended, which for one that goes on costs a sixth of a processor. No variable
-# of the environment changes that.
+# The output of files/host/probe.sh as a list of values per key. The list is empty for a key that was not printed.
+__schedule_probe_pairs: "{{ __schedule_probe.stdout.split('\n') | map('split', '=', 1) | selectattr(1, 'defined') | groupby(0) }}"
+__schedule_facts: >-
+  {{ dict(['user', 'systemd', 'runs', 'config', 'lacks', 'programs', 'own', 'foreign', 'files', 'last', 'owner', 'outdated'] | product([[]]))
+     | combine(dict(__schedule_probe_pairs | map('first') | zip(__schedule_probe_pairs | map('last') | map('map', 'last')))) }}
+# Ansible polls a running task a thousand times a second, which costs a loop a sixth of a CPU. No environment variable
+# changes that.
 __schedule_poll_config: |
   [defaults]
   internal_poll_interval = 0.1
-# A file of ours would hide the one that the host has.
-__schedule_config: "{{ __schedule_loops and __schedule_seen.config | length == 0 }}"
-__schedule_program: "{{ __schedule_seen.programs | first }}"
+# The role's ansible.cfg would hide the host's, so it is written only if the host has none.
+__schedule_config: "{{ __schedule_loops and __schedule_facts.config | length == 0 }}"
+__schedule_program: "{{ __schedule_facts.programs | first }}"
 
-__schedule_cron_place: "/etc/cron.d/{{ schedule_name }}"
-__schedule_has_cron_job: "{{ __schedule_cron_place in __schedule_seen.own or 'run' in __schedule_seen.files }}"
-# A command in front of another, which waits for the run that goes on and lets no other start meanwhile
+__schedule_cron_file: "/etc/cron.d/{{ schedule_name }}"
+__schedule_has_cron_job: "{{ __schedule_cron_file in __schedule_facts.own or 'run' in __schedule_facts.files }}"
+# A command prefix that waits for the current run and holds the lock while the command runs
 __schedule_cron_under_lock:
   - sh
   - -c
   - "{{ lookup('ansible.builtin.file', 'cron/locked.sh') }}"
   - sh
   - "{{ __schedule_home }}/lock"
-  # Those after which a run is ended, and some for that
+  # The run's deadline, plus time for it to stop
   - "{{ __schedule_deadline + 60 }}"
 
-__schedule_unit_places:
+__schedule_unit_paths:
   - "/etc/systemd/system/{{ schedule_name }}.service"
   - "/etc/systemd/system/{{ schedule_name }}.timer"
   - "/usr/lib/systemd/system/{{ schedule_name }}.service"
   - "/usr/lib/systemd/system/{{ schedule_name }}.timer"
-__schedule_own_units: "{{ __schedule_seen.own | difference([__schedule_cron_place]) }}"
+__schedule_own_units: "{{ __schedule_facts.own | difference([__schedule_cron_file]) }}"
 __schedule_unit: "{{ schedule_name }}.{{ 'service' if __schedule_loops else 'timer' }}"
 __schedule_other_unit: "{{ schedule_name }}.{{ 'timer' if __schedule_loops else 'service' }}"
 
-# The minutes between two runs that cron can keep: with any other number the last run of an hour or a day comes too early.
+# The intervals in minutes that cron supports. With any other, the last run of an hour or a day would come too early.
 __schedule_cron_times:
   1: "* * * * *"
   2: "*/2 * * * *"
@@ -99,5 +100,5 @@ __schedule_cron_times:
   1440: "0 0 * * *"
 
 # The inventory sources of files that are no longer listed
-__schedule_awx_gone: >-
+__schedule_awx_obsolete: >-
   {{ __schedule_awx_known | selectattr('description', 'eq', __schedule_awx_mark) | rejectattr('source_path', 'in', __schedule_awx_inventories) }}

@@ -1,14 +1,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run of membership in the background, and all the processes that it starts.
+"""Runs the module ``membership`` in a background playbook, and tracks all processes that it starts.
 
 with run(ansible, {"strategy": "static", …}) as running:
+    running.shows("started")                  # wait for text in the output
     os.kill(running.worker, signal.SIGTERM)
-    running.ends()                            # its output, once every process of it is gone
+    running.ends()                            # wait for all processes to exit, and return the output
     running.result["msg"]
-
-While it goes on, ``running.shows(text)`` waits for something in its output.
 """
 
 from __future__ import annotations
@@ -30,15 +29,15 @@ from tests.harness.waiting import wait_until
 
 MEMBERSHIP = "selfheal.cluster.membership"
 HOW_IT_IS = ("started", "alive", "ended", "verdict_changed")
-"""Events of a loop about itself, and about the verdict."""
+"""The events that describe the loop itself or the verdict, rather than a node."""
 SOON = 8
-"""Seconds in which an interrupted run is gone."""
+"""Seconds within which an interrupted run must exit."""
 
 
 class Run:
     """One ``ansible-playbook`` in the background.
 
-    :param packed: it runs as a module, in a process of its own, and not in Ansible's.
+    :param packed: whether the task runs as an ordinary module instead of inside Ansible's process.
     """
 
     def __init__(self, ansible: Ansible, *arguments: str, packed: bool = False) -> None:
@@ -58,7 +57,7 @@ class Run:
 
     @property
     def worker(self) -> int:
-        """The process that does the work: the last one of the chain, but for what it started itself."""
+        """The PID of the process that does the work: the innermost Ansible or module process."""
         chain = [pid for pid in self.descendants() if self._worker in _command_of(pid)]
         parents = {_parent_of(pid) for pid in chain}
         (last,) = [pid for pid in chain if pid not in parents]
@@ -70,7 +69,7 @@ class Run:
         return found
 
     def shows(self, text: str, timeout: float = 60) -> bool:
-        """Whether it is in the output by then, while the run goes on."""
+        """Wait for the text to appear in the output, and return whether it did before the timeout."""
         deadline = time.monotonic() + timeout
         stdout = cast(IO[bytes], self.process.stdout)
         while text not in self.output:
@@ -82,7 +81,7 @@ class Run:
         return True
 
     def ends(self) -> str:
-        """Its output, once it and all that it started is gone."""
+        """Wait until the playbook and all its descendants have exited, and return the output."""
         rest, _nothing = self.process.communicate(timeout=SOON)
         wait_until(lambda: not any(is_alive(pid) for pid in self._seen), SOON, "the processes of the run to end")
         self.output += rest.decode()
@@ -120,7 +119,7 @@ def run_playbook(ansible: Ansible, *arguments: str, packed: bool = False) -> Ite
 
 
 def descendants_of(process: int) -> list[int]:
-    """Those that are there now."""
+    """Return the PIDs of the process's current descendants."""
     found = [process]
     children: dict[int | None, list[int]] = {}
     for pid in _processes():
@@ -131,7 +130,7 @@ def descendants_of(process: int) -> list[int]:
 
 
 def events_in(file: Path) -> list[dict[str, Any]]:
-    """What a loop has written to its events_file until now, but for how it is itself."""
+    """Return the node events that a loop has written to its ``events_file`` so far."""
     lines = file.read_text().splitlines() if file.exists() else []
     return [event for event in map(json.loads, lines) if event["event"] not in HOW_IT_IS]
 
@@ -141,7 +140,7 @@ def _processes() -> list[int]:
 
 
 def stat_of(pid: int) -> list[str]:
-    """State, parent and so on, or nothing if it is gone."""
+    """Return the fields of ``/proc/PID/stat`` from the state onwards, or an empty list if the process is gone."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     except (FileNotFoundError, ProcessLookupError):
@@ -154,7 +153,7 @@ def _parent_of(pid: int) -> int | None:
 
 
 def is_alive(pid: int) -> bool:
-    """Whether the process is there and no zombie."""
+    """Whether the process exists and is not a zombie."""
     return stat_of(pid)[:1] not in ([], ["Z"])
 
 

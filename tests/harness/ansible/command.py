@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real ansible commands as subprocesses, from the same environment that runs pytest.
+"""Runs real Ansible commands as subprocesses, from the Python environment that runs pytest.
 
 ansible = Ansible(tmp_path)
 ansible.module("selfheal.cluster.nodes_info", strategy="static", config={"nodes": ["a@127.0.0.1"]})["nodes"]
@@ -27,23 +27,23 @@ from tests.harness.ansible import forked
 from tests.harness.paths import ROOT
 
 PACKED = {"environment": {"FOR_A_PROCESS": "of its own"}}
-"""A keyword of tasks and plays by which our modules run as modules, and not in Ansible's own process."""
+"""A task or play keyword that makes our modules run as ordinary modules instead of inside Ansible's process."""
 
 RUNNER = "runner"
-"""The action under which a playbook's one task for all topologies is recorded, with a line for each topology."""
+"""The action name under which the runner's result for each topology is recorded."""
 
 _BIN = Path(sys.executable).parent
 _TIMEOUT = 300
 
 
 def copy_checkout(place: Path) -> None:
-    """Without what tools keep in it."""
+    """Copy the repository to ``place``, without hidden files and caches."""
     shutil.copytree(ROOT, place, ignore=shutil.ignore_patterns(".*", "__pycache__"))
 
 
 @dataclass(frozen=True)
 class Run:
-    """How one command ended. ``results`` are those of a playbook's tasks: host, task, action, result."""
+    """The outcome of a command. Each of ``results`` has a task's ``host``, ``task``, ``action`` and ``result``."""
 
     code: int
     stdout: str
@@ -56,11 +56,11 @@ class Run:
 
     @property
     def text(self) -> str:
-        """The output with its line breaks and repeated blanks taken out, for messages that Ansible wraps."""
+        """The output with whitespace collapsed, for matching messages that Ansible wraps."""
         return " ".join(self.output.split())
 
     def of(self, host: str, action: str) -> Mapping[str, Any]:
-        """The result of the last task of this action on this host, or of the task that does it for all topologies."""
+        """Return this host's last result from this action or from the runner."""
         found: list[Mapping[str, Any]] = [
             line["result"] for line in self.results if line["host"] == host and line["action"] in (action, RUNNER)
         ]
@@ -72,12 +72,12 @@ class Run:
 
 
 class Ansible:
-    """Commands with a home of their own, so that nothing of the user's leaks in and nothing is left behind."""
+    """Runs Ansible commands with their own home directory, isolated from the user's configuration."""
 
     prefix: Sequence[str] = ()
-    """Of each command: what runs it elsewhere."""
+    """A prefix for each command, such as ``nsenter``, that runs it somewhere else."""
     forks = True
-    """Commands are forked, see there, and not started one by one."""
+    """Whether to fork commands from a preloaded process (see ``forked``) instead of starting each one."""
 
     def __init__(self, home: Path, **environment: str) -> None:
         self.home = home
@@ -97,18 +97,18 @@ class Ansible:
         }
 
     def run(self, command: str, *arguments: str, **environment: str) -> Run:
-        """Run one of Ansible's commands to its end."""
+        """Run an Ansible command and wait for it to finish."""
         results = self.home / "results.jsonl"
         results.unlink(missing_ok=True)
         whole = [*self.prefix, str(_BIN / command), *arguments]
         code, stdout, stderr = self._run(whole, {**self.environment, "RESULTS_FILE": str(results), **environment})
-        # Of the collection: its users could do nothing about it.
+        # The collection must cause no deprecation warnings, since its users could not fix them.
         assert "[DEPRECATION WARNING]" not in stdout + stderr, stdout + stderr
         lines = results.read_text().splitlines() if results.exists() else []
         return Run(code, stdout, stderr, tuple(json.loads(line) for line in lines))
 
     def _run(self, command: Sequence[str], environment: Mapping[str, str]) -> tuple[int, str, str]:
-        """:returns: the exit code, and what it wrote to its standard output and error."""
+        """Run the command, and return its exit code, standard output and standard error."""
         if self.forks and Path(command[0]).parent == _BIN and forked.serves(environment):
             with TemporaryDirectory() as place:
                 stdout, stderr = Path(place, "stdout"), Path(place, "stderr")
@@ -127,7 +127,7 @@ class Ansible:
         return done.returncode, done.stdout, done.stderr
 
     def playbook(self, playbook: str | list[dict[str, Any]], *arguments: str, **environment: str) -> Run:
-        """A playbook of the collection by its name, or the plays of one."""
+        """Run a playbook, given by name or as a list of plays."""
         if not isinstance(playbook, str):
             path = self.home / "playbook.yml"
             path.write_text(json.dumps(playbook))
@@ -135,15 +135,15 @@ class Ansible:
         return self.run("ansible-playbook", playbook, *arguments, **environment)
 
     def task(self, module: str, *arguments: str, **options: Any) -> Run:
-        """One module on localhost, without the need that it succeeds."""
+        """Run one module ad hoc on localhost. It may fail."""
         return self.run("ansible", "localhost", "-m", module, "-a", json.dumps(options), *arguments)
 
     def module(self, module: str, *arguments: str, **options: Any) -> dict[str, Any]:
-        """The result of one module that succeeds on localhost."""
+        """Run one module ad hoc on localhost, assert that it succeeds, and return its result."""
         return result_of(self.task(module, *arguments, **options).ok())
 
     def inventory(self, *files: Path, **environment: str) -> dict[str, Any]:
-        """What ansible-inventory lists."""
+        """Return the parsed output of ``ansible-inventory --list``."""
         sources = [argument for file in files for argument in ("-i", str(file))]
         listed = self.run("ansible-inventory", "--list", *sources, **environment).ok()
         data: dict[str, Any] = json.loads(listed.stdout)
@@ -151,5 +151,5 @@ class Ansible:
 
 
 def result_of(run: Run) -> dict[str, Any]:
-    """The result of an ad hoc module, failed or not."""
+    """Return the result of an ad hoc module, whether or not it failed."""
     return dict(run.results[-1]["result"])

@@ -1,12 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ansible's commands at a third of their price: most of what one costs is the same each time.
+"""Runs Ansible commands about three times faster by forking them from a preloaded server process.
 
-One process a test run imports what all import and parses what all parse, and forks for each command. What Ansible
-compiles anew in each process, the files of collections, is kept. It imports nothing that reads Ansible's configuration,
-so that a command finds its own environment, directory and arguments as if a shell had started it. What differs is what
-Linux shows of it in /proc: ``cmdline`` and ``environ`` are those of the process that forked.
+The server imports the common modules and parses the common files once per test run, and compiled collection code is
+cached on disk. It imports nothing that reads Ansible's configuration, so each command sees its own environment,
+directory and arguments. The only difference is that ``cmdline`` and ``environ`` in /proc are the server's.
 """
 
 from __future__ import annotations
@@ -31,9 +30,9 @@ from types import CodeType
 from typing import Any, NoReturn
 
 _LOCALE = {"LANG": "C.UTF-8"}
-"""Python reads it when it starts, as all that begins with PYTHON."""
+"""Python reads the locale and the PYTHON* variables at startup, so a fork cannot change them."""
 
-_SHARED = (
+_PRELOADED_MODULES = (
     "ansible.config.manager",
     "ansible.errors",
     "ansible.module_utils.distro",
@@ -71,7 +70,7 @@ _SHARED = (
     "zipfile",
 )
 
-_COMPILED = Path(__file__).parents[3] / ".build" / "compiled"
+_CODE_CACHE = Path(__file__).parents[3] / ".build" / "compiled"
 
 
 def serves(environment: Mapping[str, str]) -> bool:
@@ -82,11 +81,10 @@ def serves(environment: Mapping[str, str]) -> bool:
 
 
 def run(command: Sequence[str], env: Mapping[str, str], cwd: Path, stdout: Path, stderr: Path, timeout: float) -> int:
-    """Run a Python program with no input to its end.
+    """Run a Python program without input, and return its exit code.
 
-    :param stdout: where its output goes, as ``stderr``.
-    :returns: its exit code.
-    :raises subprocess.TimeoutExpired: it was killed after so many seconds.
+    :param stdout: the file for its standard output. ``stderr`` is the file for its standard error.
+    :raises subprocess.TimeoutExpired: the program was killed after ``timeout`` seconds.
     """
     request = [[*command], {**env}, str(cwd), str(stdout), str(stderr), timeout]
     server = _server()
@@ -97,7 +95,7 @@ def run(command: Sequence[str], env: Mapping[str, str], cwd: Path, stdout: Path,
     try:
         code = json.loads(server.stdout.readline())
     except BaseException:
-        # A test that is out of time leaves the answer to whoever asks next.
+        # After a test timeout, the next caller would read this command's reply, so replace the server.
         _server.cache_clear()
         server.kill()
         raise
@@ -108,7 +106,7 @@ def run(command: Sequence[str], env: Mapping[str, str], cwd: Path, stdout: Path,
 
 @functools.cache
 def _server() -> subprocess.Popen[str]:
-    """It ends with its standard input."""
+    """Start the fork server, which exits when its standard input closes."""
     server = subprocess.Popen(
         [sys.executable, __file__],
         env={"PATH": os.environ["PATH"], **_LOCALE},
@@ -121,9 +119,9 @@ def _server() -> subprocess.Popen[str]:
 
 
 def _serve() -> None:
-    # A script's first place to import from is its own directory.
+    # Python puts a script's own directory first on the import path.
     sys.path.pop(0)
-    for name in _SHARED:
+    for name in _PRELOADED_MODULES:
         importlib.import_module(name)
     _parse_ahead()
     if "ansible.constants" in sys.modules:
@@ -133,12 +131,12 @@ def _serve() -> None:
         command, environment, directory, stdout, stderr, timeout = json.loads(line)
         child = os.fork()
         if not child:
-            _become(command, environment, directory, stdout, stderr)
+            _run_in_child(command, environment, directory, stdout, stderr)
         print(json.dumps(_wait(child, timeout)), flush=True)
 
 
 def _parse_ahead() -> None:
-    """Two long files that are Ansible's own. Each command has a copy of what they say."""
+    """Parse Ansible's two large built-in YAML files once, and give each command a copy of the result."""
     manager = importlib.import_module("ansible.config.manager")
     finder = importlib.import_module("ansible.utils.collection_loader._collection_finder")
     options = Path(str(manager.__file__)).with_name("base.yml")
@@ -162,22 +160,22 @@ def _parse_ahead() -> None:
 
 
 def _compiled(source: str | bytes, filename: str, mode: str, **options: Any) -> CodeType:
-    """As ``compile``, once for all commands."""
+    """Compile like the built-in ``compile``, with an on-disk cache that all commands share."""
     key = hashlib.sha256(repr((sys.version, filename, source, mode, options)).encode()).hexdigest()
-    kept = _COMPILED / key
+    cache_file = _CODE_CACHE / key
     try:
-        code: CodeType = marshal.loads(kept.read_bytes())
+        code: CodeType = marshal.loads(cache_file.read_bytes())
     except FileNotFoundError:
         code = compile(source, filename, mode, **options)
-        _COMPILED.mkdir(parents=True, exist_ok=True)
-        new = kept.with_suffix(f".{os.getpid()}")
+        _CODE_CACHE.mkdir(parents=True, exist_ok=True)
+        new = cache_file.with_suffix(f".{os.getpid()}")
         new.write_bytes(marshal.dumps(code))
-        new.replace(kept)
+        new.replace(cache_file)
     return code
 
 
 def _wait(child: int, timeout: float) -> int | None:
-    """Its exit code, or None if it was killed as it took too long."""
+    """Wait for the child and return its exit code, or kill it on timeout and return None."""
     handle = os.pidfd_open(child)
     in_time, _write, _except = select.select([handle], [], [], timeout)
     os.close(handle)
@@ -187,7 +185,9 @@ def _wait(child: int, timeout: float) -> int | None:
     return os.waitstatus_to_exitcode(status) if in_time else None
 
 
-def _become(command: list[str], environment: dict[str, str], directory: str, stdout: str, stderr: str) -> NoReturn:
+def _run_in_child(
+    command: list[str], environment: dict[str, str], directory: str, stdout: str, stderr: str
+) -> NoReturn:
     for number, path in enumerate((os.devnull, stdout, stderr)):
         file = os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND, 0o600)
         os.dup2(file, number)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Inventory files, and what Ansible makes of them."""
+"""Helpers that write inventory files and read them back through Ansible."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def dns(server: Nameserver | FaultyNameserver, query: str = "app.example.test", 
 
 
 def write(directory: Path, topologies: dict[str, Any] | str, name: str = "app.cluster.yml", **options: Any) -> Path:
-    """An inventory file; topologies may be YAML text, for tags."""
+    """Write an inventory file. ``topologies`` may be YAML text, which allows tags such as ``!unsafe``."""
     file = directory / name
     head = yaml.safe_dump({"plugin": "selfheal.cluster.nodes", **options})
     text = topologies if isinstance(topologies, str) else yaml.safe_dump(topologies)
@@ -38,7 +38,7 @@ def write(directory: Path, topologies: dict[str, Any] | str, name: str = "app.cl
 
 
 def bare(value: Any) -> Any:
-    """Without the marks that ansible-inventory puts around what is not trusted as a template."""
+    """Return the value without the ``__ansible_unsafe`` wrappers that ansible-inventory puts on untrusted text."""
     if isinstance(value, dict):
         return (
             bare(value["__ansible_unsafe"])
@@ -59,6 +59,6 @@ def evaluate(ansible: Ansible, file: Path, host: str, expression: str, *argument
 
 
 def listed(ansible: Ansible, file: Path, **environment: str) -> tuple[Run, dict[str, Any]]:
-    """Also where the source fails."""
+    """Run ``ansible-inventory --list``, and return the run and its parsed output even if a source fails."""
     run = ansible.run("ansible-inventory", "--list", "-i", str(file), **environment)
     return run, json.loads(run.stdout)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ansible's commands in a terminal of their own."""
+"""Runs Ansible commands in a pseudo-terminal."""
 
 from __future__ import annotations
 
@@ -22,31 +22,29 @@ _ROWS = 50
 
 
 def in_terminal(ansible: Ansible, columns: int, command: str, *arguments: str, **environment: str) -> str:
-    """
-    :returns: all that a command printed, with its colours.
-    """
-    ours, its = pty.openpty()
-    fcntl.ioctl(its, termios.TIOCSWINSZ, struct.pack("HHHH", _ROWS, columns, 0, 0))
+    """Run a command in a terminal of this width, and return its output including colour codes."""
+    primary, secondary = pty.openpty()
+    fcntl.ioctl(secondary, termios.TIOCSWINSZ, struct.pack("HHHH", _ROWS, columns, 0, 0))
     with subprocess.Popen(
         [str(Path(sys.executable).parent / command), *arguments],
         env={**ansible.environment, "TERM": "xterm", "ANSIBLE_NOCOLOR": "0", **environment},
         cwd=ansible.home,
-        stdin=its,
-        stdout=its,
-        stderr=its,
+        stdin=secondary,
+        stdout=secondary,
+        stderr=secondary,
         start_new_session=True,
     ):
-        os.close(its)
-        with open(ours, "rb", buffering=0) as terminal:
-            return _all_of(terminal.fileno()).decode().replace("\r\n", "\n")
+        os.close(secondary)
+        with open(primary, "rb", buffering=0) as terminal:
+            return _read_all(terminal.fileno()).decode().replace("\r\n", "\n")
 
 
 def without_colours(text: str) -> str:
     return _COLOUR.sub("", text)
 
 
-def _all_of(terminal: int) -> bytes:
-    """Linux ends a terminal that nobody has open any more with an error."""
+def _read_all(terminal: int) -> bytes:
+    """Read the terminal until it is closed, which Linux reports as an error."""
     printed = bytearray()
     try:
         while chunk := os.read(terminal, 1 << 16):

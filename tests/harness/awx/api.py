@@ -1,23 +1,23 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The API of AWX 24.6.1 as the modules of ``awx.awx`` use it, since no package has AWX.
+"""A test double of the AWX 24.6.1 API, as far as the modules of ``awx.awx`` use it. AWX itself is not packaged.
 
-with awx() as controller:
-    controller.url, controller.token                      # who has it, or the user and the password, is let in
-    controller.repositories["https://git.test/x"] = path  # what git has there; what is not here cannot be cloned
-    controller.all("projects")                            # the objects of a kind, in the order in which they were made
-    controller.made                                       # the kinds, in that order
-    controller.secrets("selfheal")                        # the inputs of a credential, which the API never shows
-    controller.jobs_to_wait_for = 2                       # as many attempts to remove what a job uses are refused
-    controller.queue("selfheal")                          # a job of this template that waits for its turn
-    controller.bereft                                     # job templates whose credential was removed under them
-    controller.no_container = "no such image"             # an update ends in this error, before it has an output
-    controller.root = "/api/controller/v2/"               # as behind the gateway of Red Hat's platform
-    controller.fault = status(500)                        # see tests.harness.http_service
+    with awx() as controller:
+        controller.url, controller.token                      # log in with the token, or with USER and PASSWORD
+        controller.repositories["https://git.test/x"] = path  # the only repositories that can be cloned
+        controller.all("projects")                            # the objects of a kind, in order of creation
+        controller.made                                       # the kind of each created object, in order
+        controller.secrets("selfheal")                        # a credential's inputs, which the API never shows
+        controller.jobs_to_wait_for = 2                       # reject this many removals because jobs are running
+        controller.queue("selfheal")                          # add a pending job for this template
+        controller.lost_credential                            # job templates whose credential was deleted
+        controller.no_container = "no such image"             # fail each update with this error and no output
+        controller.root = "/api/controller/v2/"               # act as if behind the gateway of Red Hat's platform
+        controller.fault = status(500)                        # see tests.harness.http_service
 
-It keeps what it is given and refuses what AWX refuses (``tests.harness.awx.rules``); its updates are pending, then
-running, then successful or failed, a step each request (``tests.harness.awx.updates``). It starts no jobs;
+It stores objects and rejects the same requests as AWX (``tests.harness.awx.rules``). Each request advances an update
+from pending to running to successful or failed (``tests.harness.awx.updates``). It starts no jobs;
 ``tests.harness.awx.jobs`` runs them.
 """
 
@@ -33,7 +33,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Any
 
-from tests.harness.awx.rules import DEFAULTS, Refusal, check, hidden, kept_secrets
+from tests.harness.awx.rules import DEFAULTS, Refusal, check, data_to_store, hidden
 from tests.harness.awx.updates import advance, start_update
 from tests.harness.http_service import Handler, HttpService, running
 
@@ -64,7 +64,7 @@ _TYPES = {
     "workflow_approval_templates": "workflow_approval_template",
 }
 _UNIFIED = ("projects", "inventory_sources", "job_templates")
-_OF = {"organization": "organizations", "unified_job_template": "job_templates"}
+_RELATED_KINDS = {"organization": "organizations", "unified_job_template": "job_templates"}
 _ASSOCIATIONS = {
     ("organizations", "galaxy_credentials"): "credentials",
     ("job_templates", "credentials"): "credentials",
@@ -84,7 +84,7 @@ class Awx(HttpService):
         self.made: list[str] = []
         self.jobs_to_wait_for = 0
         self.no_container = ""
-        self.bereft: list[str] = []
+        self.lost_credential: list[str] = []
         self._objects: dict[str, dict[int, dict[str, Any]]] = {kind: {} for kind in _TYPES}
         self._last = 0
         galaxy = self.add("credential_types", {"name": "Ansible Galaxy/Automation Hub API Token", "managed": True})
@@ -107,7 +107,7 @@ class Awx(HttpService):
         return dict(self.one("credentials", name=credential)["inputs"])
 
     def add(self, kind: str, data: dict[str, Any]) -> dict[str, Any]:
-        """An object as AWX makes it, once it was found to be right."""
+        """Store an object with AWX's defaults, without validating it."""
         self._last += 1
         url = f"{self.root}{kind}/{self._last}/"
         item = {"id": self._last, "type": _TYPES[kind], "url": url, **DEFAULTS.get(kind, {}), **data}
@@ -124,7 +124,7 @@ class Awx(HttpService):
         self.add(kind, {"name": template, "job_template": wanted, "status": "pending"})
 
     def remove(self, kind: str, number: int) -> None:
-        """With what is in it, and from what uses it."""
+        """Delete an object, the objects that it contains, and the references to it."""
         del self._objects[kind][number]
         inside = {
             "organizations": [(other, "organization") for other in _TYPES],
@@ -142,7 +142,7 @@ class Awx(HttpService):
             for field in ("credentials", "galaxy_credentials"):
                 if kind == "credentials" and number in item.get(field, []):
                     item[field].remove(number)
-                    self.bereft.append(item["name"])
+                    self.lost_credential.append(item["name"])
 
     def respond(self, handler: Handler) -> None:
         body = handler.rfile.read(int(handler.headers.get("Content-Length") or 0))
@@ -190,8 +190,8 @@ class Awx(HttpService):
             return self._one(method, kind, int(number), data)
         if method == "POST":
             check(self, kind, data, {})
-            return 201, self._shown(kind, self.add(kind, kept_secrets(kind, data, {})))
-        return 200, _list([self._shown(kind, item) for item in self._filtered(kind, query)], path, query)
+            return 201, self._serialize(kind, self.add(kind, data_to_store(kind, data, {})))
+        return 200, _list([self._serialize(kind, item) for item in self._filtered(kind, query)], path, query)
 
     def _tokens(self, method: str, number: str) -> tuple[int, Any]:
         if method == "POST":
@@ -207,14 +207,14 @@ class Awx(HttpService):
         if method == "PATCH":
             check(self, kind, data, item)
             before = {key: item.get(key) for key in ("scm_url", "scm_branch")}
-            item.update(kept_secrets(kind, data, item))
+            item.update(data_to_store(kind, data, item))
             if kind == "projects" and before != {key: item.get(key) for key in before}:
                 start_update(self, kind, item)
         elif method == "DELETE":
             self._check_removal(kind, item)
             self.remove(kind, number)
             return (202, {}) if kind == "inventories" else (204, None)
-        return 200, self._shown(kind, item)
+        return 200, self._serialize(kind, item)
 
     def _check_removal(self, kind: str, item: dict[str, Any]) -> None:
         if kind == "credential_types" and any(c["credential_type"] == item["id"] for c in self.all("credentials")):
@@ -231,7 +231,7 @@ class Awx(HttpService):
     ) -> tuple[int, Any]:
         item = self.get(kind, number)
         if part == "update" and method == "POST":
-            return 202, self._shown(f"{item['type']}_updates", start_update(self, kind, item))
+            return 202, self._serialize(f"{item['type']}_updates", start_update(self, kind, item))
         if part == "stdout":
             return 200, item["stdout"]
         if part == "cancel":
@@ -243,8 +243,8 @@ class Awx(HttpService):
             item[part] = item.get(part, {}) if method == "GET" else data
             return 200, item[part]
         if part == "create_approval_template":
-            asked: dict[str, Any] = {key: data[key] for key in ("name", "timeout") if key in data}
-            approval = self.add("workflow_approval_templates", asked)
+            fields: dict[str, Any] = {key: data[key] for key in ("name", "timeout") if key in data}
+            approval = self.add("workflow_approval_templates", fields)
             item["unified_job_template"] = approval["id"]
             item["related"]["unified_job_template"] = approval["url"]
             return 201, approval
@@ -254,15 +254,15 @@ class Awx(HttpService):
                 self.get(associates, data["id"])
                 associated.remove(data["id"]) if data.get("disassociate") else associated.append(data["id"])
                 return 204, None
-            return 200, _list([self._shown(associates, self.get(associates, one)) for one in associated])
-        members = [one for one in self.all(part) if self._is_of(one, item)]
+            return 200, _list([self._serialize(associates, self.get(associates, one)) for one in associated])
+        members = [one for one in self.all(part) if self._belongs_to(one, item)]
         if method == "DELETE":
             for one in members:
                 self.remove(part, one["id"])
             return 204, None
-        return 200, _list([self._shown(part, one) for one in members], f"{item['url']}{part}/", query)
+        return 200, _list([self._serialize(part, one) for one in members], f"{item['url']}{part}/", query)
 
-    def _is_of(self, one: dict[str, Any], item: dict[str, Any]) -> bool:
+    def _belongs_to(self, one: dict[str, Any], item: dict[str, Any]) -> bool:
         if item["type"] == "inventory_source":
             return item["id"] in one["inventory_sources"]
         return bool(self._value(one, item["type"]) == item["id"])
@@ -285,10 +285,10 @@ class Awx(HttpService):
         first, _mark, rest = key.partition("__")
         if rest:
             number = self._value(item, first)
-            return number and self.get(_OF[first], number)[rest]
+            return number and self.get(_RELATED_KINDS[first], number)[rest]
         return item.get(first)
 
-    def _shown(self, kind: str, item: dict[str, Any]) -> dict[str, Any]:
+    def _serialize(self, kind: str, item: dict[str, Any]) -> dict[str, Any]:
         shown = {**item, **({"inputs": hidden(self, item)} if kind == "credentials" else {}), "summary_fields": {}}
         shown.pop("stdout", None)
         if kind == "workflow_job_template_nodes":
@@ -300,7 +300,7 @@ class Awx(HttpService):
 def _list(
     items: list[dict[str, Any]], path: str = "", query: Mapping[str, str] = MappingProxyType({})
 ) -> dict[str, Any]:
-    """One page of them, of 25 unless asked for more, and of 200 at most."""
+    """Return one page of a list: 25 items by default, and 200 at most."""
     size, page = min(int(query.get("page_size", 25)), 200), int(query.get("page", 1))
     if page > 1 and (page - 1) * size >= len(items):
         raise Refusal(404, {"detail": "Invalid page."})

@@ -1,17 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWX does with the objects of ``api`` when a schedule is due, with ansible-runner as AWX has it.
+"""Runs the jobs of the AWX double with ansible-runner, as AWX would when a schedule is due.
 
     jobs = Jobs(controller, tmp_path)
-    jobs.update_inventory("chat.cluster.yml")             # hosts of the inventory, or UpdateFailed and they stay
-    one, two = jobs.launch("selfheal")                    # a job for each slice, or for the whole inventory
-    one.status, one.stats, one.output, one.files          # "successful", …, its output, and whatever it left behind
-    jobs.launch_workflow("prune", approve, limit="chat")  # approve(job) is asked where the workflow asks a person
+    jobs.update_inventory("chat.cluster.yml")             # import hosts, or raise UpdateFailed and keep the old ones
+    one, two = jobs.launch("selfheal")                    # one job per slice
+    one.status, one.stats, one.output, one.files          # "successful", the stats, the output, the artifact files
+    jobs.launch_workflow("prune", approve, limit="chat")  # approve(job) decides each approval step
 
-The directory of a job is laid out as AWX 24.6.1 lays it out (awx/main/tasks/jobs.py); there it is /runner in the
-container of the execution environment, and here there is no container. The collection is where AWX installs those of
-the project's collections/requirements.yml.
+A job's directory has the layout of AWX 24.6.1 (awx/main/tasks/jobs.py). In AWX it is /runner in a container; here
+there is no container. The collection is where AWX would install the project's collections/requirements.yml.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ from tests.harness.awx.api import Awx
 from tests.harness.paths import ROOT
 
 _CONTAINER = "/runner"
-_PLACES = "~/.ansible/collections:/usr/share/ansible/collections"
+_COLLECTIONS_PATHS = "~/.ansible/collections:/usr/share/ansible/collections"
 _BLOCKED = ("HOME", "USER", "_", "TERM", "PATH")
 
 
@@ -49,7 +48,7 @@ class Job:
 
     @property
     def rows(self) -> int:
-        """Of AWX's database, one for each event."""
+        """The number of rows that the job adds to AWX's database, one per event."""
         return sum(path.parent.name == "job_events" for path in self.files)
 
     @property
@@ -65,13 +64,14 @@ class Jobs:
         self._hosts: dict[str, dict[str, Any]] = {}
 
     def hosts(self) -> dict[str, dict[str, Any]]:
-        """Name to variables."""
+        """Return the variables of each imported host, keyed by host name."""
         return dict(self._hosts)
 
     def update_inventory(self, path: str, **environment: str) -> None:
-        """
-        :param environment: of the update, beside the source's own.
-        :raises UpdateFailed: with its output. No host has changed.
+        """Run an inventory update for the source with this path.
+
+        :param environment: variables for the update, in addition to the source's own.
+        :raises UpdateFailed: the update failed and changed no host. The message is its output.
         """
         source = self._controller.one("inventory_sources", source_path=path)
         root = self._runner_directory(source["source_project"])
@@ -80,8 +80,8 @@ class Jobs:
             "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True",
             "ANSIBLE_INVENTORY_EXPORT": "True",
             "ANSIBLE_VERBOSE_TO_STDERR": "True",
-            # The plural alone, which ansible-core does not know any more
-            "ANSIBLE_COLLECTIONS_PATHS": f"{root}/requirements_collections:{_PLACES}",
+            # AWX sets only the plural name, which ansible-core no longer reads
+            "ANSIBLE_COLLECTIONS_PATHS": f"{root}/requirements_collections:{_COLLECTIONS_PATHS}",
             **{key: value.replace(_CONTAINER, str(root)) for key, value in given.items() if key not in _BLOCKED},
         }
         output = root / "artifacts" / "output.json"
@@ -93,15 +93,17 @@ class Jobs:
         self._import(source, json.loads(output.read_text()))
 
     def launch(self, template: str, **prompts: Any) -> list[Job]:
-        """What a schedule starts: the updates that are due, then the job, or one for each slice.
+        """Launch a job template: run the inventory updates, then one job per slice.
 
-        :param prompts: ``limit``, ``job_slice_count`` and ``job_type`` of a launch by hand, if the template asks for
-            them, and ``extra_data``, the answers to its survey.
-        :raises UpdateFailed: no job was started.
+        :param prompts: the launch's ``limit``, ``job_slice_count`` and ``job_type``, for which the template must
+            prompt, and the survey answers in ``extra_data``.
+        :raises UpdateFailed: an update failed, so no job was started.
         """
         wanted = self._controller.one("job_templates", name=template)
-        asked = prompts.keys() - {"extra_data"}
-        assert all(wanted.get(f"ask_{prompt}_on_launch") for prompt in asked), "AWX would pass over it"
+        prompted = prompts.keys() - {"extra_data"}
+        assert all(wanted.get(f"ask_{prompt}_on_launch") for prompt in prompted), (
+            "AWX would ignore a prompt that is not enabled"
+        )
         wanted = {**wanted, **prompts}
         for source in self._controller.all("inventory_sources"):
             if source["inventory"] == wanted["inventory"] and source["update_on_launch"]:
@@ -111,9 +113,10 @@ class Jobs:
         return [self._run(wanted, names[number::count]) for number in range(count)]
 
     def launch_workflow(self, name: str, approve: Callable[[Job], bool], limit: str = "") -> list[Job]:
-        """
-        :param approve: is given the job before it. If the answer is no, the workflow ends.
-        :param limit: for each job whose template asks for one.
+        """Run a workflow and return its jobs.
+
+        :param approve: called with the previous job at each approval step. False ends the workflow.
+        :param limit: the limit for each job.
         """
         templates = {template["id"]: template["name"] for template in self._controller.all("job_templates")}
         workflow = self._controller.one("workflow_job_templates", name=name)
@@ -126,15 +129,15 @@ class Jobs:
             if template := templates.get(node["unified_job_template"]):
                 prompts = {key: node[key] for key in ("job_type", "job_slice_count", "extra_data") if node.get(key)}
                 jobs += self.launch(template, limit=limit, **prompts)
-                goes_on = jobs[-1].status == "successful"
+                continues = jobs[-1].status == "successful"
             else:
-                goes_on = approve(jobs[-1])
-            (next_one,) = (node.get("success_nodes") if goes_on else None) or (None,)
+                continues = approve(jobs[-1])
+            (next_one,) = (node.get("success_nodes") if continues else None) or (None,)
         return jobs
 
     def _run(self, template: Mapping[str, Any], hosts: list[str]) -> Job:
         root = self._runner_directory(template["project"])
-        env = {"ANSIBLE_COLLECTIONS_PATH": f"{root}/requirements_collections:{_PLACES}"}
+        env = {"ANSIBLE_COLLECTIONS_PATH": f"{root}/requirements_collections:{_COLLECTIONS_PATHS}"}
         for number in template.get("credentials", []):
             env |= self._inject(self._controller.get("credentials", number), root)
         inventory = self._inventory_script(root, hosts)
@@ -179,14 +182,14 @@ class Jobs:
         )
 
     def _import(self, source: Mapping[str, Any], listed: Mapping[str, Any]) -> None:
-        """With ``overwrite``: the hosts are those of the update, and no others."""
+        """Replace this source's hosts with those from the update, as the AWX setting ``overwrite`` does."""
         self._hosts = {name: vars for name, vars in self._hosts.items() if vars["_source"] != source["id"]}
         for name, variables in listed["_meta"]["hostvars"].items():
             groups = [group for group, content in listed.items() if name in content.get("hosts", [])]
             self._hosts[name] = {"_source": source["id"], "_groups": groups, **variables}
 
     def _inventory_script(self, root: Path, hosts: list[str]) -> Path:
-        """Hosts of one slice, as the program that prints them, which AWX hands to Ansible."""
+        """Write the inventory script that AWX passes to Ansible for one slice's hosts."""
         data: dict[str, Any] = {"all": {"hosts": [], "children": []}, "_meta": {"hostvars": {}}}
         for name in hosts:
             variables = {key: value for key, value in self._hosts[name].items() if key not in ("_source", "_groups")}
@@ -200,7 +203,7 @@ class Jobs:
         return script
 
     def _inject(self, credential: Mapping[str, Any], root: Path) -> dict[str, str]:
-        """Its files, and the variables that say where they are."""
+        """Write a credential's files, and return the environment variables that point to them."""
         injectors = self._controller.get("credential_types", credential["credential_type"])["injectors"]
         names: dict[str, str] = {}
         for template, text in injectors["file"].items():

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWX 24.6.1 fills in by itself, what it hides, and what it refuses, in its own words."""
+"""The defaults, secret masking and validation errors of AWX 24.6.1, with its exact messages."""
 
 from __future__ import annotations
 
@@ -67,9 +67,10 @@ def refuse(field: str, *reasons: str) -> None:
 
 
 def check(awx: Awx, kind: str, data: dict[str, Any], before: dict[str, Any]) -> None:
-    """
-    :param before: the object that is changed, or nothing if it is a new one.
-    :raises Refusal: AWX would not take it.
+    """Validate a new or changed object as AWX would.
+
+    :param before: the existing object, or empty for a new one.
+    :raises Refusal: AWX would reject the request.
     """
     for field in _REQUIRED.get(kind, ("name",)):
         if not before and data.get(field) in (None, ""):
@@ -79,14 +80,14 @@ def check(awx: Awx, kind: str, data: dict[str, Any], before: dict[str, Any]) -> 
 
 
 def hidden(awx: Awx, credential: dict[str, Any]) -> dict[str, Any]:
-    """The inputs, as the API shows them."""
+    """Return a credential's inputs with the secrets masked, as the API shows them."""
     fields = awx.get("credential_types", credential["credential_type"])["inputs"].get("fields", [])
     secret = {field["id"] for field in fields if field.get("secret")}
     return {key: HIDDEN if key in secret else value for key, value in credential["inputs"].items()}
 
 
-def kept_secrets(kind: str, data: dict[str, Any], before: dict[str, Any]) -> dict[str, Any]:
-    """What is stored: a secret that comes back as it is shown stays as it was, and a kind that is null is none."""
+def data_to_store(kind: str, data: dict[str, Any], before: dict[str, Any]) -> dict[str, Any]:
+    """Return the data to store. A masked secret keeps its old value, and a null inventory ``kind`` is dropped."""
     if kind == "inventories":
         return {key: value for key, value in data.items() if (key, value) != ("kind", None)}
     if kind != "credentials" or "inputs" not in data:
@@ -170,14 +171,14 @@ def _check_workflow_node(awx: Awx, new: dict[str, Any], before: dict[str, Any]) 
 
 
 def _check_prompts(template: dict[str, Any], new: dict[str, Any]) -> None:
-    """Those of a launch that is configured, by a schedule or in a workflow."""
+    """Check that a schedule or workflow node sets only fields for which the template prompts."""
     extra = new["extra_data"] if isinstance(new["extra_data"], dict) else json.loads(new["extra_data"] or "{}")
-    asked = template.get("survey_spec", {}).get("spec", []) if template["survey_enabled"] else []
-    unasked = extra.keys() - {question["variable"] for question in asked}
-    if unasked and not template["ask_variables_on_launch"]:
+    questions = template.get("survey_spec", {}).get("spec", []) if template["survey_enabled"] else []
+    unknown = extra.keys() - {question["variable"] for question in questions}
+    if unknown and not template["ask_variables_on_launch"]:
         refuse(
             "extra_data",
-            f"Variables {', '.join(sorted(unasked))} are not allowed on launch. Check the Prompt on Launch setting on"
+            f"Variables {', '.join(sorted(unknown))} are not allowed on launch. Check the Prompt on Launch setting on"
             " the Job Template to include Extra Variables.",
         )
     for prompt in ("limit", "job_type", "job_slice_count"):

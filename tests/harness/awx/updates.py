@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Updates of projects and inventory sources: pending, running, then successful or failed, one at a time."""
+"""Simulates AWX's project and inventory updates, which run one at a time."""
 
 from __future__ import annotations
 
@@ -18,19 +18,20 @@ if TYPE_CHECKING:
 
 REQUIREMENTS = Path("collections/requirements.yml")
 COLLECTIONS = "/runner/requirements_collections"
-_OF_PLUGIN = "[WARNING]: Failed to parse inventory with 'auto' plugin: {}\n"
+_PLUGIN_WARNING = "[WARNING]: Failed to parse inventory with 'auto' plugin: {}\n"
 _UNPARSED = (
     "[WARNING]: Unable to parse {} as an inventory source\n"
     "[ERROR]: No inventory was parsed, please check your configuration and options.\n"
 )
-"""What ansible-inventory of ansible-core 2.21 says in AWX's environment of a file that it cannot read."""
+"""What ansible-inventory 2.21 prints in AWX's environment for a file that it cannot parse."""
 _NEXT = {"pending": "running", "running": "over"}
 # AWX looks for plays in every file of a project
 _PLAYBOOK = re.compile(r"^\s*-?\s*(hosts|(ansible\.builtin\.)?import_playbook):", re.MULTILINE)
 
 
 def start_update(awx: Awx, kind: str, item: dict[str, Any]) -> dict[str, Any]:
-    """
+    """Queue an update and return it.
+
     :param kind: ``projects`` or ``inventory_sources``.
     """
     which = "project_updates" if kind == "projects" else "inventory_updates"
@@ -42,7 +43,7 @@ def start_update(awx: Awx, kind: str, item: dict[str, Any]) -> dict[str, Any]:
 
 
 def advance(awx: Awx) -> None:
-    """Whoever asks finds the update that is running, or is the next to run, one step further."""
+    """Advance the oldest unfinished update by one step. It is called for each API request."""
     waiting = [
         update
         for which in ("project_updates", "inventory_updates")
@@ -91,7 +92,7 @@ def _is_playbook(path: Path) -> bool:
 
 
 def _update_source(awx: Awx, source: dict[str, Any], update: dict[str, Any]) -> None:
-    """What AWX's run of ansible-inventory comes to, with an execution environment that does not have the collection."""
+    """Simulate AWX's run of ansible-inventory, in an execution environment that lacks the collection."""
     project = awx.get("projects", source["source_project"])
     path = awx.repositories[project["scm_url"]] / source["source_path"]
     environment = json.loads(source["source_vars"] or "{}")
@@ -105,9 +106,12 @@ def _update_source(awx: Awx, source: dict[str, Any], update: dict[str, Any]) -> 
     elif environment.get("SELFHEAL_CLUSTER_DISCOVER") != "false":
         problem = "topology 'chat': no nameserver answers"
     elif content:
-        problem = _mistake(yaml.safe_load(content)["topologies"])
+        problem = _first_error(yaml.safe_load(content)["topologies"])
     if problem or not content:
-        update |= {"status": "failed", "stdout": _OF_PLUGIN.format(problem) * bool(problem) + _UNPARSED.format(path)}
+        update |= {
+            "status": "failed",
+            "stdout": _PLUGIN_WARNING.format(problem) * bool(problem) + _UNPARSED.format(path),
+        }
         return
     update["status"] = "successful"
     topologies = yaml.safe_load(content)["topologies"]
@@ -116,17 +120,17 @@ def _update_source(awx: Awx, source: dict[str, Any], update: dict[str, Any]) -> 
         if source["id"] in host["inventory_sources"] and name not in topologies:
             awx.remove("hosts", host["id"])
     for name, options in topologies.items():
-        # One that another source has made is taken over, and goes with either of them.
+        # A host from another source is shared, and is deleted when either source drops it.
         host = inside.get(name) or awx.add(
             "hosts", {"name": name, "inventory": source["inventory"], "inventory_sources": []}
         )
         host["inventory_sources"] = sorted({*host["inventory_sources"], source["id"]})
-        # Texts that are no templates have a mark.
+        # ansible-inventory marks text that is not a template as unsafe.
         host["variables"] = json.dumps({"topology_strategy": {"__ansible_unsafe": options["strategy"]}})
 
 
-def _mistake(topologies: dict[str, dict[str, Any]]) -> str:
-    """That of the first topology with one. In AWX's environment such a file fails, also if it discovers nothing."""
+def _first_error(topologies: dict[str, dict[str, Any]]) -> str:
+    """Return the error of the first invalid topology. In AWX it fails the file, even with discovery off."""
     wrong = ((name, options["strategy"]) for name, options in topologies.items())
     name, strategy = next((one for one in wrong if one[1] not in ("dns", "static")), ("", ""))
     return f"topology {name!r}: strategy: {strategy!r} is wrong" if name else ""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The event source alone, with a queue that holds one event, as that of ansible-rulebook."""
+"""Runs the event source without ansible-rulebook, with a queue of size one like ansible-rulebook's."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _COLLECTION = "ansible_collections.selfheal.cluster."
 
 
 class Events:
-    """What a running source puts into its queue."""
+    """Reads the events that a running source puts into its queue."""
 
     def __init__(self, queue: asyncio.Queue[dict[str, Any]], source: asyncio.Task[None]) -> None:
         self._queue = queue
@@ -40,8 +40,8 @@ class Events:
         assert taken.done(), "no event came"
         return taken.result()
 
-    async def are_over(self) -> None:
-        """There is none for a while."""
+    async def assert_quiet(self) -> None:
+        """Assert that no further event arrives for a while."""
         await asyncio.sleep(QUIET)
         assert self._queue.empty(), json.dumps(self._queue.get_nowait())
 
@@ -55,15 +55,15 @@ def run_source(test: Callable[[Events], Awaitable[None]], **args: Any) -> None:
         finally:
             source.cancel()
             await asyncio.wait({source}, timeout=SOON)
-            assert source.done(), "it did not end"
+            assert source.done(), "the source did not stop"
             left = asyncio.all_tasks() - {asyncio.current_task()}
-            assert all(task.cancelling() for task in left), f"it left tasks behind: {left}"
+            assert all(task.cancelling() for task in left), f"the source left tasks behind: {left}"
 
     asyncio.run(run())
 
 
 def refusal(**args: Any) -> str:
-    """What the source says of arguments that it does not take."""
+    """Return the error with which the source rejects these arguments."""
 
     async def test(events: Events) -> None:
         await events.next()
@@ -88,6 +88,6 @@ def names_of(nodes: Sequence[dict[str, Any]]) -> list[str]:
 
 
 def warnings_of(caplog: pytest.LogCaptureFixture) -> list[str]:
-    """What the collection warned of. The doubles run in the same process, and their libraries log too."""
+    """Return the collection's warnings, without those that the test doubles' libraries log in the same process."""
     records = [record for record in caplog.records if record.name.startswith(_COLLECTION)]
     return [record.getMessage() for record in records if record.levelno >= logging.WARNING]

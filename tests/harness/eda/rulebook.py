@@ -30,7 +30,7 @@ from tests.harness.waiting import wait_until
 
 CORE = ".".join(__version__.split(".")[:2])
 BIN = ROOT / ".venv" / f"eda-{CORE}" / "bin"
-"""Of an environment of its own: ansible-rulebook holds libraries at versions that nothing else is held at."""
+"""A separate environment, because ansible-rulebook pins libraries at versions that conflict with the others."""
 _STARTS_WITHIN = 120
 _ENDS_WITHIN = 30
 
@@ -42,13 +42,13 @@ class Line(NamedTuple):
 
 
 class Rulebook:
-    """One running ansible-rulebook. ``lines``: what it and the playbooks that it runs have printed."""
+    """One running ansible-rulebook. ``lines`` holds its output and that of the playbooks that it runs."""
 
     def __init__(
         self, ansible: Ansible, name: str, inventory: Path | None, variables: dict[str, Any], **environment: str
     ) -> None:
         if not (BIN / "ansible-rulebook").exists():
-            raise RuntimeError(f"{BIN}/ansible-rulebook is not there: scripts/setup test fetches it")
+            raise RuntimeError(f"{BIN}/ansible-rulebook is missing. Run: scripts/setup test")
         self._results = ansible.home / "eda-results.jsonl"
         self._mark = uuid.uuid4().hex
         vars_file = ansible.home / "eda-vars.yml"
@@ -92,7 +92,10 @@ class Rulebook:
         return sum(text in line.text for line in list(self.lines))
 
     def wait_for(self, text: str, times: int = 1, timeout: float = _STARTS_WITHIN) -> None:
-        """Until that many lines have the text; :raises AssertionError: they don't."""
+        """Wait until ``times`` lines contain the text.
+
+        :raises AssertionError: the timeout expired, or the process exited.
+        """
 
         def seen() -> bool:
             assert self.process.poll() is None or self.count(text) >= times, self.output
@@ -104,11 +107,11 @@ class Rulebook:
             raise AssertionError(f"{error}\n{self.output}") from None
 
     def results(self, host: str, action: str) -> list[dict[str, Any]]:
-        """Of this action on this host, of all playbooks that have run, in order."""
+        """Return this action's results on this host from all playbooks so far, in order."""
         return [line["result"] for line in self._tasks(host) if line["action"] in (action, RUNNER)]
 
     def spans(self, host: str, action: str) -> list[tuple[float, float]]:
-        """When each of them began and ended, in seconds since 1970, in the order of their beginnings."""
+        """Return the start and end time of each of this action's tasks on this host, sorted by start."""
         return sorted(tuple(line["span"]) for line in self._tasks(host) if line["action"] in (action, RUNNER))
 
     def _tasks(self, host: str) -> list[dict[str, Any]]:
@@ -117,16 +120,15 @@ class Rulebook:
         return [line for line in map(json.loads, whole.splitlines()) if line["host"] == host]
 
     def terminate(self) -> int:
-        """As a service manager would.
+        """Send SIGTERM, as a service manager would, and return the exit code.
 
-        :returns: the exit code.
-        :raises subprocess.TimeoutExpired: it did not end.
+        :raises subprocess.TimeoutExpired: the process did not exit.
         """
         self.process.send_signal(signal.SIGTERM)
         return self.process.wait(_ENDS_WITHIN)
 
     def kill(self) -> None:
-        """It, and the playbooks that it has started in sessions of their own."""
+        """Kill ansible-rulebook and its playbooks, which run in their own sessions."""
         for pid in self.processes():
             try:
                 os.kill(pid, signal.SIGKILL)
@@ -136,7 +138,7 @@ class Rulebook:
         self._reader.join(_ENDS_WITHIN)
 
     def processes(self) -> list[int]:
-        """All that have inherited its environment, itself too."""
+        """Return the PIDs of ansible-rulebook and all processes that inherited its environment."""
         found = []
         for entry in Path("/proc").iterdir():
             try:

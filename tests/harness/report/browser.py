@@ -1,13 +1,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real browser without a screen, driven over its own protocol, so that a page's own policy on scripts stays in force.
+"""A headless Chromium, driven over the DevTools protocol so that the page's content security policy still applies.
 
 with browser(tmp_path) as opened:
     page = opened(tmp_path / "page.html", width=360, dark=True)
     page.evaluate("document.title")
-    page.requests            # the addresses of all that it asked for
-    page.problems            # what it logged, as that its policy has kept something out
+    page.requests            # the URLs that the page requested
+    page.problems            # log entries, such as policy violations
     page.screenshot(tmp_path / "page.png")
 """
 
@@ -37,7 +37,7 @@ _OPTIONS = (
 
 
 class Page:
-    """One page in a tab of its own, which has been loaded."""
+    """A loaded page in its own tab."""
 
     def __init__(self, connection: ClientConnection, url: str, width: int, height: int, dark: bool) -> None:
         self.requests: list[str] = []
@@ -53,16 +53,16 @@ class Page:
         self._call("Emulation.setEmulatedMedia", features=[scheme])
         self._call("Page.navigate", url=url)
         while not self._loaded:
-            self._take()
+            self._receive()
 
     def evaluate(self, expression: str) -> Any:
-        """The value of an expression of JavaScript, which the page itself may not run."""
+        """Evaluate a JavaScript expression and return its value. This works although the page may run no scripts."""
         answer = self._call("Runtime.evaluate", expression=expression, returnByValue=True)
         assert "exceptionDetails" not in answer, answer
         return answer["result"].get("value")
 
     def texts(self, selector: str) -> list[str]:
-        """What a person reads in each element."""
+        """Return the text of each element that matches the selector."""
         found = self.evaluate(
             f"[...document.querySelectorAll({json.dumps(selector)})].map(one => one.textContent.trim())"
         )
@@ -79,12 +79,12 @@ class Page:
         number = self._number
         self._connection.send(json.dumps({"id": number, "method": method, "params": parameters}))
         while True:
-            message = self._take()
+            message = self._receive()
             if message.get("id") == number:
                 assert "error" not in message, message
                 return dict(message["result"])
 
-    def _take(self) -> dict[str, Any]:
+    def _receive(self) -> dict[str, Any]:
         message = dict(json.loads(self._connection.recv(_TIMEOUT)))
         method, parameters = message.get("method"), message.get("params", {})
         if method == "Page.loadEventFired":
@@ -100,11 +100,9 @@ class Page:
 
 @contextmanager
 def browser(directory: Path) -> Iterator[Callable[..., Page]]:
-    """
-    :param directory: for its profile.
-    """
+    """Start Chromium with its profile in ``directory``, and yield a function that opens a file."""
     program = shutil.which("chromium")
-    assert program, "chromium is not there: scripts/setup test installs it"
+    assert program, "chromium is missing. Run: scripts/setup test"
     profile = directory / "chromium"
     with (directory / "chromium.log").open("wb") as log:
         process = subprocess.Popen(
@@ -127,11 +125,11 @@ def browser(directory: Path) -> Iterator[Callable[..., Page]]:
 def _address(process: subprocess.Popen[bytes], profile: Path, log: Path) -> str:
     file = profile / "DevToolsActivePort"
 
-    def is_there() -> bool:
+    def has_started() -> bool:
         assert process.poll() is None, log.read_text(errors="replace")
         return file.exists() and len(file.read_text().splitlines()) == 2
 
-    wait_until(is_there, _TIMEOUT, "for the browser to start")
+    wait_until(has_started, _TIMEOUT, "for the browser to start")
     port, path = file.read_text().splitlines()
     return f"ws://127.0.0.1:{port}{path}"
 

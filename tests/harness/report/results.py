@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Results of runs as the modules return them, of meshes that are given by what is wrong with them."""
+"""Builds module results for the report tests, from a description of what is wrong with the cluster."""
 
 from __future__ import annotations
 
@@ -20,10 +20,11 @@ def result(
     verdict: str = "",
     **more: Any,
 ) -> dict[str, Any]:
-    """
+    """Return a result of ``membership_info`` for these islands.
+
     :param missing: links inside islands that neither end lists.
-    :param one_end: links that the first of both does not list.
-    :param verdict: the one that a run would give, where that is not seen from the links.
+    :param one_end: links that the first node of the pair does not list.
+    :param verdict: overrides the verdict that follows from the links.
     """
     names = [name for island in islands for name in island]
     views = {name: {peer for peer in island if peer != name} for island in islands for name in island}
@@ -54,7 +55,7 @@ def result(
 
 
 def member(number: int, state: str = "runs", **more: Any) -> dict[str, Any]:
-    """One of ``table.members``. The first is the leader."""
+    """Return an entry of ``table.members``. Member 1 is the leader."""
     name, role = f"kv{number}", more.get("role", "leader" if number == 1 else "voter")
     known = {"version": "3.5.1", "db_size": 2_500_000, "raft_term": 2, "raft_index": 70, "lag": 0}
     return {

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role schedule with the backend awx and the true awx.awx, on a repository as that of docs/examples/awx."""
+"""Runs the role ``schedule`` against the AWX double, with the real awx.awx."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ OURS = [
 
 
 class Scheduler:
-    """The role, with options that make a schedule, and a repository as that of docs/examples/awx."""
+    """Runs the role with working default options and a copy of docs/examples/awx as the repository."""
 
     def __init__(self, directory: Path, controller: Awx) -> None:
         self.controller = controller
@@ -52,17 +52,13 @@ class Scheduler:
         }
 
     def run(self, *arguments: str, **options: Any) -> Run:
-        """
-        :param options: whose names lack the ``schedule_`` at their beginning.
-        """
+        """Run the role. ``options`` are its variables without the prefix ``schedule_``."""
         given = {**self.options, **{f"schedule_{key}": value for key, value in options.items()}}
         self._options.write_text(json.dumps(given))
         return self.ansible.playbook("selfheal.cluster.schedule", "-e", f"@{self._options}", *arguments)
 
     def runs(self, *arguments: str, **options: Any) -> list[str]:
-        """
-        :returns: what was changed, as the names of modules.
-        """
+        """Run the role, assert that it succeeds, and return the module name of each changed task."""
         return _changes(self.run(*arguments, **options).ok())
 
     def fails(self, *reasons: str, **options: Any) -> None:
@@ -73,7 +69,7 @@ class Scheduler:
             assert reason in message, message
 
     def ours(self) -> dict[str, Any]:
-        """What the double has of this schedule."""
+        """Return this schedule's objects in the double, keyed by kind."""
         return {kind: found for kind in OURS if (found := [i for i in self.controller.all(kind) if _is_ours(i)])}
 
 

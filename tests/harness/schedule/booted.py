@@ -1,17 +1,17 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Debian of its own that a systemd of its own has booted, in a container of systemd-nspawn.
+"""A freshly installed Debian, booted with systemd in a systemd-nspawn container.
 
-with booted() as host:                        # takes two minutes: it is installed first, from where apt installs
+with booted() as host:                        # takes two minutes, to install from apt's mirror
     host.run("systemctl", "is-active", "selfheal.timer").stdout
     host.run(*AS_NOBODY, "id")
     host.write("/srv/app.cluster.yml", "…")
-    Control(host).playbook("selfheal.cluster.schedule")      # this environment's Ansible and this checkout, in there
+    Control(host).playbook("selfheal.cluster.schedule")      # run this Ansible and checkout in the container
     host.reboot()
 
-Its network is this machine's, so that it reaches nodes on loopback; of the file systems it sees its own, and read-only
-this environment's libraries, its Python and the checkout. All of it goes away at the end.
+The container shares this machine's network, so it reaches nodes on loopback. It has its own file system, plus read-only
+mounts of this environment's libraries, its Python and the checkout. Everything is removed at the end.
 """
 
 from __future__ import annotations
@@ -38,12 +38,12 @@ ANSIBLE_PLAYBOOK = "/opt/ansible/bin/ansible-playbook"
 _COLLECTION = "/usr/share/ansible/collections/ansible_collections/selfheal/cluster"
 _PACKAGES = "systemd,systemd-sysv,dbus,python3"
 _PYTHON = "/opt/python"
-_PATIENCE = 300
-# Whatever is mounted is so for these processes alone.
-_ALONE = ("unshare", "--mount", "--propagation", "private", "--")
+_TIMEOUT = 300
+# Mounts are visible only to these processes.
+_PRIVATE_MOUNTS = ("unshare", "--mount", "--propagation", "private", "--")
 _CONTROL_GROUPS = ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup")
 _JOIN = 'for group; do shift; [ "$group" != -- ] || break; echo $$ >"$group/cgroup.procs"; done; exec "$@"'
-# Shuts it down when the input ends, which it does as well when who holds it is killed.
+# Shuts the container down when standard input closes, which also happens if the parent is killed.
 _WATCH = """
 exec 3<&0
 "$@" </dev/null 3<&- &
@@ -56,9 +56,7 @@ kill "$watcher" 2>/dev/null
 
 
 class Booted:
-    """
-    :param directory: an empty one, where the system is installed.
-    """
+    """A Debian container that is installed in ``directory``, which must be empty."""
 
     def __init__(self, directory: Path) -> None:
         self._root = directory / "root"
@@ -70,13 +68,22 @@ class Booted:
         self._prefix: tuple[str, ...] = ()
 
     def install(self) -> None:
-        """
-        :raises RuntimeError: debootstrap says why not.
+        """Install Debian and Ansible.
+
+        :raises RuntimeError: debootstrap failed.
         """
         release, source = system()["VERSION_CODENAME"], mirror()
         assert source, f"apt has no main part of {release}"
         done = subprocess.run(
-            [*_ALONE, "debootstrap", "--variant=minbase", f"--include={_PACKAGES}", release, str(self._root), source],
+            [
+                *_PRIVATE_MOUNTS,
+                "debootstrap",
+                "--variant=minbase",
+                f"--include={_PACKAGES}",
+                release,
+                str(self._root),
+                source,
+            ],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -88,7 +95,7 @@ class Booted:
         self._install_ansible()
 
     def _install_ansible(self) -> None:
-        """An environment with the libraries of this one, where every user can read it."""
+        """Create a Python environment that has this environment's libraries and that all users can read."""
         self._bind(ROOT, _COLLECTION)
         home = "/usr"
         if sys.base_prefix != home:
@@ -109,26 +116,40 @@ class Booted:
         self._binds.append(f"--bind-ro={source}:{target}")
 
     def boot(self) -> None:
-        """
-        :raises RuntimeError: it does not come up, with what it showed.
+        """Boot the container and wait for systemd.
+
+        :raises RuntimeError: it did not boot. The message has the console output.
         """
         command = ["systemd-nspawn", "--quiet", "--boot", f"--directory={self._root}", f"--machine={self._name}"]
         command += ["--register=no", "--link-journal=no", "--resolv-conf=off", "--timezone=off", *self._binds]
         groups = []
-        if not Path("/run/systemd/system").exists():  # systemd would make it a control group, and so it takes ours
+        if not Path("/run/systemd/system").exists():  # without systemd on the host, supply the control group ourselves
             command.append("--keep-unit")
             groups = self._groups()
         for group in groups:
             group.mkdir(exist_ok=True)
         with self._console.open("ab") as console:
             self._nspawn = subprocess.Popen(
-                ["sh", "-c", _WATCH, "sh", "sh", "-ec", _JOIN, "sh", *map(str, groups), "--", *_ALONE, *command],
+                [
+                    "sh",
+                    "-c",
+                    _WATCH,
+                    "sh",
+                    "sh",
+                    "-ec",
+                    _JOIN,
+                    "sh",
+                    *map(str, groups),
+                    "--",
+                    *_PRIVATE_MOUNTS,
+                    *command,
+                ],
                 stdin=subprocess.PIPE,
                 stdout=console,
                 stderr=subprocess.STDOUT,
             )
         try:
-            wait_until(self._is_up, _PATIENCE, "systemd to come up")
+            wait_until(self._is_up, _TIMEOUT, "systemd to come up")
         except (AssertionError, RuntimeError) as error:
             raise RuntimeError(f"{error}: {self._console.read_text(errors='replace')[-5000:]}") from None
 
@@ -145,7 +166,7 @@ class Booted:
         return self.run("systemctl", "is-system-running").stdout.strip() in ("running", "degraded")
 
     def off(self) -> None:
-        """Shut it down as its own administrator would, and after a minute and a half as a power cut does."""
+        """Shut the container down cleanly, and kill it if that takes more than 90 seconds."""
         if not self._nspawn:
             return
         pipe(self._nspawn.stdin).close()
@@ -162,12 +183,12 @@ class Booted:
         self.boot()
 
     def remove(self) -> None:
-        """It, and what nspawn leaves behind."""
+        """Shut down and delete the container, and the control groups that nspawn leaves behind."""
         self.off()
         for group in self._groups():
             for path in sorted(group.glob("**/"), reverse=True):
                 path.rmdir()
-        # Behind a mount would be files of others
+        # Deleting through a leftover mount would remove the host's files
         assert str(self._root) not in Path("/proc/self/mountinfo").read_text(), f"something is mounted in {self._root}"
         shutil.rmtree(self._root)
 
@@ -175,8 +196,8 @@ class Booted:
         return [Path(place, self._name) for place in _CONTROL_GROUPS if Path(place, "cgroup.procs").exists()]
 
     def run(self, *command: str, environment: Mapping[str, str] | None = None) -> subprocess.CompletedProcess[str]:
-        """To its end, as root, with this environment."""
-        assert self._prefix, "it is not booted, and what is meant for it must not run on the machine itself"
+        """Run a command in the container as root, and wait for it to finish."""
+        assert self._prefix, "the container is not booted, so the command would run on the host"
         path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
         return subprocess.run(
             [*self._prefix, *command],
@@ -186,12 +207,12 @@ class Booted:
             stderr=subprocess.STDOUT,
             text=True,
             errors="replace",
-            timeout=_PATIENCE,
+            timeout=_TIMEOUT,
             check=False,
         )
 
     def ok(self, *command: str) -> str:
-        """The output of a command that succeeds."""
+        """Run a command, assert that it succeeds, and return its output."""
         done = self.run(*command)
         assert done.returncode == 0, f"{command}: {done.returncode}: {done.stdout}"
         return done.stdout
@@ -210,7 +231,7 @@ class Booted:
 
 
 class Control(Ansible):
-    """Ansible as somebody has it there who followed the documentation."""
+    """Runs Ansible inside the container, installed as the documentation describes."""
 
     def __init__(self, host: Booted) -> None:
         super().__init__(Path("/srv"))

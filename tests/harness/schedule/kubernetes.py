@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role ``schedule`` with its backend kubernetes, run by the playbook that comes with it.
+"""Runs the role ``schedule`` with the backend ``kubernetes``, through the collection's playbook.
 
 schedule = Schedule(ansible, loop=True, secrets={"CHAT_COOKIE": COOKIE})
 schedule.topologies({"chat": {"strategy": "kubernetes", …}})
@@ -30,7 +30,7 @@ IMAGE = "registry.example.com/selfheal-ee:1.0.0"
 
 
 class Schedule:
-    """Its ``options`` are those of the role without ``schedule_`` in front."""
+    """Runs the role. ``options`` are its variables without the prefix ``schedule_``."""
 
     def __init__(self, ansible: Ansible, **options: Any) -> None:
         self.directory = ansible.home / "manifests"
@@ -53,7 +53,7 @@ class Schedule:
         return self._play("-e", f"@{file}", *arguments)
 
     def run_each(self, cases: Mapping[str, Mapping[str, Any]]) -> Run:
-        """One run with a host for each case of options."""
+        """Run the role once, with one host for each case of options."""
         hosts = {name: self._variables(options) for name, options in cases.items()}
         here = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
         file = self._ansible.home / "hosts.yml"
@@ -64,17 +64,17 @@ class Schedule:
         return {f"schedule_{key}": value for key, value in {**self.options, **options}.items()}
 
     def _play(self, *arguments: str) -> Run:
-        # The API's discovery is kept in the directory for temporary files.
+        # The Kubernetes client caches API discovery in the temporary directory.
         environment = {**with_bundle(), "TMPDIR": str(self._ansible.home)}
         return self._ansible.playbook("selfheal.cluster.schedule", *arguments, **environment)
 
     def rendered(self, **options: Any) -> dict[tuple[str, str], dict[str, Any]]:
-        """The manifests, by kind and namespace."""
+        """Render the manifests, and return them keyed by kind and namespace."""
         self.run(**{"kubernetes_output": str(self.directory), **options}).ok()
         return manifests_in(self.directory)
 
     def mounted(self, manifests: Mapping[tuple[str, str], dict[str, Any]]) -> dict[tuple[str, str], dict[str, Any]]:
-        """What the pod finds, by kind and name, with the Secret that somebody else has made."""
+        """Return the ConfigMap and the user-created Secret that the pod mounts, keyed by kind and name."""
         data = {key: base64.b64encode(value.encode()).decode() for key, value in self.options["secrets"].items()}
         return {("ConfigMap", NAME): manifests["ConfigMap", NAMESPACE], ("Secret", NAME): {"data": data}}
 
@@ -85,5 +85,5 @@ def manifests_in(directory: Path) -> dict[tuple[str, str], dict[str, Any]]:
 
 
 def connection(api: KubeApi) -> dict[str, Any]:
-    """The options that lead to the API."""
+    """Return the role options that connect to this API."""
     return {f"kubernetes_{key}": value for key, value in api.auth.items()}

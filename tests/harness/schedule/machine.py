@@ -1,16 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This machine, with an /etc, a /var and a /run that can be written and are thrown away.
+"""A disposable view of this machine, in which changes to /etc, /var and /run are discarded.
 
-with machine(ansible) as host:                # whose commands run there from now on
-    host.install_ansible()                    # for every user
-    host.written()                            # path -> what is there, of all that is not as on the machine itself
-    host.run("systemd-analyze", "verify", "/etc/systemd/system/selfheal.service")
-    host.run(*AS_NOBODY, "id")
+    with machine(ansible) as host:                # ansible's commands now run there
+        host.install_ansible()                    # for every user
+        host.written()                            # path -> description, for each path that differs from the host
+        host.run("systemd-analyze", "verify", "/etc/systemd/system/selfheal.service")
+        host.run(*AS_NOBODY, "id")
 
-Whatever else there is, the network and /tmp above all, is the machine's own. It lasts as long as the process that
-holds it open, and that one as long as this one.
+Everything else, including the network and /tmp, is shared with the host. A helper process keeps the mount namespace
+alive, and exits with this process.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ done
 mount -t tmpfs -o mode=755 run /run
 mkdir "$layers/run"
 mount --bind /run "$layers/run"
-# What other users may not pass, they may here
+# Make directories that are closed to other users accessible in here
 for place; do
     mkdir -p "$layers/$place/upper" "$layers/$place/work"
     mount -t overlay overlay -o "lowerdir=$place,upperdir=$layers/$place/upper,workdir=$layers/$place/work" "$place"
@@ -55,7 +55,7 @@ find etc/upper var/upper run -type f -exec sh -c 'for f; do printf "%s %s\\t%s\\
 """
 SECONDS = 120
 AS_NOBODY = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--inh-caps=-all", "--no-new-privs")
-"""In front of a command."""
+"""A command prefix that runs the command as the unprivileged user ``nobody``."""
 ANSIBLE_PLAYBOOK = "/var/lib/ansible-of-the-tests/bin/ansible-playbook"
 _BIN = Path(sys.executable).parent
 
@@ -70,7 +70,7 @@ class Machine:
                 "-c",
                 _MAKE,
                 "sh",
-                *_closed(Path(sys.executable), Path(sys.base_prefix), ROOT),
+                *_inaccessible_parents(Path(sys.executable), Path(sys.base_prefix), ROOT),
             ],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -81,13 +81,13 @@ class Machine:
         if not self._layers:
             problem = self._holder.communicate()[1].strip()
             raise RuntimeError(
-                f"cannot lay a file system over /etc and /var: {problem}. These tests need to run as root (in a"
+                f"cannot mount an overlay on /etc and /var: {problem}. These tests need to run as root (in a"
                 " container: with CAP_SYS_ADMIN)"
             )
         self.prefix = ("nsenter", "--target", str(self._holder.pid), "--mount", "--wd=.", "--")
 
     def install_ansible(self) -> None:
-        """The one that runs these tests, and the collection, for every user and as if it were the system's own."""
+        """Install a wrapper with which every user can run the tests' ansible-playbook."""
         script = f'#!/bin/sh\nexec {_BIN / "ansible-playbook"} "$@"\n'
         self.write(ANSIBLE_PLAYBOOK, script, 0o755)
 
@@ -96,7 +96,7 @@ class Machine:
         self._ok("sh", "-c", script, "sh", str(path), content, f"{mode:o}")
 
     def start(self, *command: str, environment: Mapping[str, str]) -> subprocess.Popen[str]:
-        """In the background, in a session of its own, with this environment alone."""
+        """Start a command in the background, in its own session and with only this environment."""
         return subprocess.Popen(
             [*self.prefix, "env", "-i", *(f"{name}={value}" for name, value in environment.items()), *command],
             cwd="/",
@@ -108,7 +108,7 @@ class Machine:
         )
 
     def run(self, *command: str) -> subprocess.CompletedProcess[str]:
-        """To its end."""
+        """Run a command and wait for it to finish."""
         return subprocess.run(
             [*self.prefix, *command],
             env={**os.environ, "LC_ALL": "C.UTF-8"},
@@ -128,11 +128,11 @@ class Machine:
         return self.run("test", "-e", str(path)).returncode == 0
 
     def written(self) -> dict[str, str]:
-        """Each path below /etc, /var and /run that is not as it was, and its type, mode, owner and content in short."""
+        """Return the type, mode, owner and checksum of each changed path in /etc, /var and /run."""
         lines = self._ok("sh", "-c", _LIST, "sh", self._layers).splitlines()
         described = [line.split("\t", 1) for line in lines]
         named = {"/" + path.replace("/upper", "", 1): what for what, path in described}
-        # A directory of the machine's own counts as written as soon as there is a file in it
+        # The overlay lists an existing directory as soon as a file in it is written
         return {path: what for path, what in named.items() if not (what.startswith("d") and Path(path).is_dir())}
 
     def _ok(self, *command: str) -> str:
@@ -154,11 +154,11 @@ def machine(ansible: Ansible) -> Iterator[Machine]:
         host.close()
 
 
-def _closed(*wanted: Path) -> list[str]:
-    """The outermost directories on the way to them that other users may not pass."""
+def _inaccessible_parents(*wanted: Path) -> list[str]:
+    """Return the outermost parent directories of these paths that other users cannot enter."""
     found: set[str] = set()
     for path in {place for one in wanted for place in (one, one.resolve())}:
         closed = [parent for parent in reversed(path.parents) if not parent.stat().st_mode & 0o001]
         found.update(str(parent) for parent in closed[:1])
-        assert not closed[1:], f"{closed} are closed to other users, of which one can be opened for the tests"
+        assert not closed[1:], f"{closed} are closed to other users, and the tests can open only one"
     return sorted(found)

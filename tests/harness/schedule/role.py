@@ -1,15 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role schedule, applied to a machine that is thrown away.
+"""Applies the role ``schedule`` to a disposable machine.
 
 with scheduler(tmp_path, backend="cron") as schedule:
-    schedule.inventory(chat={…})                          # app.cluster.yml, which it schedules
+    schedule.inventory(chat={…})                          # write app.cluster.yml for the schedule
     schedule.apply(schedule_interval=120).ok()
     changed(schedule.apply())                             # how many tasks changed something
     schedule.host.written()
 
-service = Service(schedule.host, "selfheal")              # what systemd would run, as systemd would run it
+service = Service(schedule.host, "selfheal")              # run the unit's command as systemd would
 process = service.start()
 """
 
@@ -36,9 +36,9 @@ _NOBODY = "65534"
 
 
 class Role:
-    """The role with these options, and the inventory that it is given.
+    """The role with a set of options and its inventory file.
 
-    :param write: writes the content of a file on the host that has the schedule.
+    :param write: writes a file on the host that runs the schedule.
     """
 
     def __init__(self, ansible: Ansible, write: Callable[[Path, str], object], **options: Any) -> None:
@@ -58,13 +58,13 @@ class Role:
         return self.file
 
     def apply(self, *arguments: str, **options: Any) -> Run:
-        """The playbook, with the options of the schedule and these, of which None means left out."""
+        """Run the playbook with the default options and these overrides. None removes an option."""
         given = {key: value for key, value in {**self._options, **options}.items() if value is not None}
         return self.ansible.playbook(SCHEDULE, "--extra-vars", json.dumps(given), *arguments)
 
 
 class Scheduler(Role):
-    """The same on a machine without systemd."""
+    """The role on a disposable machine, where systemd is not running."""
 
     def __init__(self, ansible: Ansible, host: Machine, **options: Any) -> None:
         super().__init__(ansible, host.write, **options)
@@ -73,7 +73,7 @@ class Scheduler(Role):
 
 @contextmanager
 def scheduler(directory: Path, **options: Any) -> Iterator[Scheduler]:
-    """Options are those of the role, without ``schedule_``."""
+    """Yield a ``Scheduler``. ``options`` are the role's variables without the prefix ``schedule_``."""
     ansible = Ansible(directory, PYTHONDONTWRITEBYTECODE="1")
     with machine(ansible) as host:
         host.install_ansible()
@@ -81,13 +81,13 @@ def scheduler(directory: Path, **options: Any) -> Iterator[Scheduler]:
 
 
 def changed(run: Run) -> int:
-    """How many tasks of a run that succeeded changed something, or would."""
+    """Assert that the run succeeded, and return its number of changed tasks."""
     (count,) = re.findall(r"^localhost .*changed=(\d+)", run.ok().stdout, re.MULTILINE)
     return int(count)
 
 
 def of_nodes(nodes: Sequence[Beam], **driver_config: Any) -> dict[str, Any]:
-    """A topology whose cookie is a secret of the schedule."""
+    """Return a topology of these nodes that reads its cookie from a secret of the schedule."""
     return {
         "strategy": "static",
         "config": {"nodes": [node.name for node in nodes]},
@@ -100,7 +100,7 @@ def of_nodes(nodes: Sequence[Beam], **driver_config: Any) -> dict[str, Any]:
 
 
 class Service:
-    """A unit as it is written, of which everything is done that needs no systemd: user, credentials, directories."""
+    """Runs a service unit's command without systemd, with the unit's user, credentials and directories."""
 
     def __init__(self, host: Machine, name: str) -> None:
         self._host = host
@@ -126,14 +126,14 @@ class Service:
 
     def start(self) -> subprocess.Popen[str]:
         assert self.one("DynamicUser") == "yes"
-        self._give(f"/run/{self.one('RuntimeDirectory')}", self.one("RuntimeDirectoryMode"))
+        self._give_to_nobody(f"/run/{self.one('RuntimeDirectory')}", self.one("RuntimeDirectoryMode"))
         for credential in self.all("LoadCredential"):
             name, path = credential.split(":", 1)
             self._host.write(f"{self._credentials}/{name}", self._host.read(path))
-            self._give(f"{self._credentials}/{name}", "400")
+            self._give_to_nobody(f"{self._credentials}/{name}", "400")
         return self._host.start(*AS_NOBODY, *self.command, environment=self.environment)
 
-    def _give(self, path: str, mode: str) -> None:
+    def _give_to_nobody(self, path: str, mode: str) -> None:
         make = ["install", "-d", path] if path.startswith("/run/selfheal") else ["true"]
         for command in (make, ["chown", f"{_NOBODY}:{_NOBODY}", path], ["chmod", mode, path]):
             done = self._host.run(*command)

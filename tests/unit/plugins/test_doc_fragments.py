@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Readers see which strategies or drivers take an option: in its description, and in the list of each one's options."""
+"""Tests that the option documentation matches the options that each strategy and driver supports."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import r
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Options
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import registry as strategies
 
-TAKEN: Mapping[str, Mapping[str, Options]] = {
+SUPPORTED: Mapping[str, Mapping[str, Options]] = {
     "config": {name: strategies.options_of(name) for name in strategies.NAMES},
     "driver_config": {name: drivers.options_of(name) for name in drivers.NAMES},
 }
@@ -31,21 +31,21 @@ def _listed(words: Sequence[str]) -> str:
     return " and ".join(filter(None, (", ".join(words[:-1]), words[-1])))
 
 
-def _lines(taken: Mapping[str, Options]) -> Iterator[str]:
-    for name, options in taken.items():
+def _lines(supported: Mapping[str, Options]) -> Iterator[str]:
+    for name, options in supported.items():
         yield f"V({name}) takes {_listed([f'C({option})' for option in sorted(options.names)])}."
 
 
-@pytest.mark.parametrize("key", TAKEN)
-def test_an_option_begins_with_those_that_take_it(key: str) -> None:
+@pytest.mark.parametrize("key", SUPPORTED)
+def test_option_description_starts_with_its_strategies_or_drivers(key: str) -> None:
     options = _documented(key)["suboptions"]
     for option, documented in options.items():
-        taken_by = [f"V({name})" for name, options in TAKEN[key].items() if option in options.names]
-        assert documented["description"][0].startswith(f"For {_listed(taken_by)}. "), option
-    assert set(options) == {option for options in TAKEN[key].values() for option in options.names}
+        supported_by = [f"V({name})" for name, options in SUPPORTED[key].items() if option in options.names]
+        assert documented["description"][0].startswith(f"For {_listed(supported_by)}. "), option
+    assert set(options) == {option for options in SUPPORTED[key].values() for option in options.names}
 
 
-@pytest.mark.parametrize("key", TAKEN)
-def test_each_strategy_and_driver_has_the_list_of_its_options(key: str) -> None:
+@pytest.mark.parametrize("key", SUPPORTED)
+def test_documentation_lists_the_options_of_each_strategy_and_driver(key: str) -> None:
     _introduction, *lines = _documented(key)["description"]
-    assert lines == list(_lines(TAKEN[key]))
+    assert lines == list(_lines(SUPPORTED[key]))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A role's own variables have its name in front, so that none of the user's, such as -e version=1, overrides them."""
+"""Tests that a role's private variables are prefixed, so that a user's ``-e version=1`` cannot override them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import WORDS
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import ROLE_VARIABLES
 
 ROOT = Path(__file__).parents[3]
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir())
@@ -20,7 +20,7 @@ SET_FACT = ("ansible.builtin.set_fact", "set_fact")
 
 
 def names_set_in(tasks: Any) -> Iterator[str]:
-    """What tasks set, in whatever blocks they are."""
+    """Yield the names of the variables that these tasks set, including those in nested blocks."""
     if isinstance(tasks, list):
         for task in tasks:
             yield from names_set_in(task)
@@ -35,7 +35,7 @@ def names_set_in(tasks: Any) -> Iterator[str]:
 
 
 def names_of(role: str) -> Iterator[tuple[str, str]]:
-    """Where each variable of its own is set, and its name."""
+    """Yield ``(file, name)`` for each variable that the role sets."""
     directory = ROOT / "roles" / role
     for file in sorted(directory.rglob("*.yml")):
         kind = file.relative_to(directory).parts[0]
@@ -48,24 +48,24 @@ def names_of(role: str) -> Iterator[tuple[str, str]]:
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_each_variable_of_its_own_has_the_name_of_the_role(role: str) -> None:
+def test_private_variables_are_prefixed_with_the_role_name(role: str) -> None:
     others = [
         f"{file}: {name}"
         for file, name in names_of(role)
-        if not name.startswith(f"__{role}_") and name not in WORDS[role]
+        if not name.startswith(f"__{role}_") and name not in ROLE_VARIABLES[role]
     ]
     assert others == []
 
 
 @pytest.mark.parametrize("directory", ["playbooks", "roles"])
-def test_no_template_calls_a_function_that_a_variable_of_the_user_hides(directory: str) -> None:
+def test_no_template_calls_query_which_a_user_variable_could_shadow(directory: str) -> None:
     """``query`` is a likely name of a variable. ``lookup`` with ``wantlist=true`` does the same."""
     files = [file for file in (ROOT / directory).rglob("*") if file.suffix in (".yml", ".j2")]
     assert files
     assert [str(file) for file in files if re.search(r"\b(query|q)\(", file.read_text())] == []
 
 
-def test_all_ways_to_set_one_are_seen() -> None:
+def test_scanner_finds_every_way_of_setting_a_variable() -> None:
     task = {
         "block": [{"ansible.builtin.set_fact": {"fact": 1, "cacheable": True}, "register": "registered"}],
         "rescue": [{"loop_control": {"loop_var": "one", "index_var": "number"}}],

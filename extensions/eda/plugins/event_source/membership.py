@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Event source for ansible-rulebook: the nodes that joined and left the desired membership of clusters."""
+"""An ansible-rulebook event source that reports the nodes that appear in or disappear from a topology's source."""
 
 from __future__ import annotations
 
@@ -12,41 +12,41 @@ version_added: 0.1.0
 author:
   - The selfheal.cluster maintainers (@selfheal)
 description:
-  - Discovers the nodes of topologies periodically, and with strategy C(kubernetes) at once when the API server reports
-    a change, and emits an event for each difference.
-  - An event is the difference between two discoveries, never a message of the source. So nothing is lost while the
-    source is out of reach, while the connection to it is renewed, or while the events are not consumed.
-  - A discovery that fails, is partial or lists no node at all never reports that a node left. Nor does strategy
-    C(gossip), which cannot list every node.
-  - It never ends by itself. A discovery that was not complete is made again after 1, 2, 4 seconds and so on, up to
-    O(interval), and a watch that has ended is begun again in the same way.
-  - The rulebook C(selfheal.cluster.heal) runs the playbook C(selfheal.cluster.converge) with it.
+  - Discovers the nodes of each topology periodically, and emits an event for each change. With the strategy
+    C(kubernetes) it also discovers as soon as the API server reports a change.
+  - Each event is the difference between two discoveries, not a forwarded notification. No change is therefore lost
+    while the source is unreachable or the events are not consumed.
+  - A node is never reported as left after a discovery that fails, is partial or lists no nodes, or with the strategy
+    C(gossip), which may miss running nodes.
+  - It runs until it is stopped. A failed or partial discovery, or a watch that has ended, is retried after 1, 2, 4
+    seconds and so on, up to O(interval).
+  - The rulebook C(selfheal.cluster.heal) uses it to run the playbook C(selfheal.cluster.converge).
 options:
   inventory:
     description:
-      - The files that name the topologies, the same that the playbook C(selfheal.cluster.converge) is given
-        with C(-i). Of a directory, its YAML files that name the plugin C(selfheal.cluster.nodes).
-      - Templates in C(strategy) and C(config) can use lookups. Their other options are not looked at.
-      - They are read when the rulebook starts.
-      - Give this or O(topologies).
+      - The inventory files that define the topologies, as passed to the playbook C(selfheal.cluster.converge) with
+        C(-i). From a directory, the YAML files for the plugin C(selfheal.cluster.nodes) are read.
+      - Only C(strategy) and C(config) of each topology are used. Their templates can use lookups.
+      - The files are read once, when the rulebook starts.
+      - Set either this option or O(topologies).
     type: list
     elements: str
   topologies:
     description:
-      - The topologies themselves, from name to options, as in such a file. Only C(strategy) and C(config) matter.
-      - Their templates are those of the rulebook and know its variables, but no lookups.
+      - The options of each topology, keyed by name, as in an inventory file. Only C(strategy) and C(config) are used.
+      - The rulebook resolves their templates, so they can use its variables but no lookups.
     type: dict
   interval:
     description:
-      - The time between two discoveries where no watch reports a change sooner, from V(100ms) to V(1d).
-      - V(ttl) follows the time to live of the records, with the strategies that ask DNS.
-      - A discovery that was not complete is made again sooner.
+      - The time between discoveries, from V(100ms) to V(1d). A watch can trigger a discovery sooner.
+      - V(ttl) follows the time to live of the records, with the DNS strategies.
+      - A failed or partial discovery is retried sooner.
     type: str
     default: "30"
   watch:
     description:
-      - Whether the sources are watched, so that a change is reported at once. V(auto) watches each source that can be
-        watched, which only strategy C(kubernetes) has. V(true) polls a source that cannot be watched, with a warning.
+      - Whether to watch the sources, so that a change is reported at once. V(auto) watches if the strategy supports it,
+        which only C(kubernetes) does. V(true) with any other strategy warns and polls instead.
     type: str
     default: auto
   pause:
@@ -57,26 +57,27 @@ options:
     default: "5"
   repeat:
     description:
-      - The time after the last event of a topology after which an event V(unchanged) repeats the current nodes. The
-        members of a cluster can lose one another without any change in the source.
-      - V(0) is never.
+      - If a topology has had no event for this long, an event V(unchanged) repeats its current nodes. This lets a
+        rulebook repair links that break without any change in the source.
+      - V(0) turns these events off.
     type: str
     default: "0"
 notes:
-  - An event has these keys.
+  - An event has the following keys.
   - C(topology), the name of the topology.
-  - C(event), V(started) with the first discovery, V(changed), V(unchanged) every O(repeat) seconds,
-    V(discovery_failed) when the source can no longer be read, once, and V(discovery_recovered) when it can be again.
-  - C(desired), the names of all nodes, in every state, but in V(discovery_failed).
-  - C(empty), V(true), there only if the source answered completely and lists no node. C(left) is not there then, and
-    C(desired) has the names that were known. The next complete discovery that lists a node reports which nodes left.
-  - C(joined), C(left) and C(updated), each there only if there are such nodes, in V(changed) and
-    V(discovery_recovered). Each node has C(name), C(address) and C(state), those in C(updated) also
-    C(previous_state). Their state or their address has changed.
-  - C(series), a text that all events of a topology share until ansible-rulebook starts again.
+  - C(event), the type. V(started) follows the first discovery, V(changed) a change, and V(unchanged) each O(repeat)
+    period. V(discovery_failed) is sent once when the source becomes unreadable, and V(discovery_recovered) when it is
+    readable again.
+  - C(desired), the names of all nodes, ready or not. It is absent from V(discovery_failed).
+  - C(empty), present and V(true) only if a complete discovery lists no nodes. C(left) is then absent, and C(desired)
+    keeps the last known names. The next complete discovery that lists a node reports which nodes left.
+  - C(joined), C(left) and C(updated), in V(changed) and V(discovery_recovered), each present only if it is not empty.
+    Each node has C(name), C(address) and C(state). Nodes in C(updated) have changed their state, address or port, and
+    also have C(previous_state).
+  - C(series), an ID that all events of a topology share until ansible-rulebook restarts.
   - C(status) and C(reasons) of the discovery, as in M(selfheal.cluster.nodes_info).
   - C(meta.hosts), the name of the topology, to which ansible-rulebook limits the playbook that it runs.
-  - It needs ansible-core in the Python environment of ansible-rulebook, and what the strategy needs.
+  - The Python environment of ansible-rulebook must contain ansible-core and the libraries that the strategy needs.
 seealso:
   - module: selfheal.cluster.nodes_info
   - module: selfheal.cluster.membership
@@ -114,7 +115,7 @@ def _make_importable() -> None:
     from ansible.plugins.loader import init_plugin_loader
     from ansible.utils.collection_loader import AnsibleCollectionConfig
 
-    # Another source may have done so, for all collections.
+    # Another event source may already have installed the loader, which serves all collections.
     if AnsibleCollectionConfig.collection_finder is None:
         init_plugin_loader([_HERE.rpartition(f"{os.sep}ansible_collections{os.sep}")[0]])
 

@@ -2,16 +2,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Run a task file and record its failure
+- name: Run a hook and record any failure
   block:
-    - name: Run the task file of the event
-      ansible.builtin.include_tasks: "{{ __converge_files[__converge_file_of[converge_event.event]] }}"
+    - name: Run the hook for the event
+      ansible.builtin.include_tasks: "{{ __converge_files[__converge_hook_options[converge_event.event]] }}"
 
   rescue:
-    - name: Record that the task file failed
+    - name: Record that the hook failed
       ansible.builtin.set_fact:
-        __converge_failed: "{{ __converge_failed + [__converge_task_file ~ ' of ' ~ __converge_about ~ ' failed: ' ~ __converge_reason] }}"
+        __converge_failed: "{{ __converge_failed + [__converge_task_file ~ ' for ' ~ __converge_about ~ ' failed: ' ~ __converge_reason] }}"
       vars:
-        __converge_task_file: "{{ __converge_file_of[converge_event.event] }}"
+        __converge_task_file: "{{ __converge_hook_options[converge_event.event] }}"
         __converge_about: "{{ converge_event.node or converge_event.after }}"
         __converge_reason: "{{ ansible_failed_result.msg | default('a task failed', true) }}"

@@ -6,6 +6,6 @@
   ansible.builtin.include_tasks: hooks/start_members.yml
   when: __converge_awaiting | length > 0
 
-- name: Run the task files of the events
+- name: Run the event hooks
   ansible.builtin.include_tasks: hooks/events.yml
   when: __converge_events | length > 0

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Members are added one at a time, so each run may leave another one to start.
-- name: Run the hooks before the next run replaces its events
+- name: Run the event hooks before the next run replaces the events
   ansible.builtin.include_tasks: hooks/events.yml
   when: __converge_events | length > 0
 
@@ -21,7 +21,7 @@
   vars:
     converge_event: "{{ {'event': 'awaiting_start', 'node': __converge_member.name, 'start': __converge_member.start} }}"
 
-- name: Count the starts
+- name: Count this round of starts
   ansible.builtin.set_fact:
     __converge_starts: "{{ __converge_starts | default(0) | int + 1 }}"
 

@@ -4,7 +4,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Perform one action and record its outcome
   block:
-    - name: Run the task file of the action
+    - name: Run the connect or disconnect task file
       ansible.builtin.include_tasks: "{{ __converge_files[converge_action.action ~ '_tasks'] }}"
 
     - name: Record that the action succeeded

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Wait before the source is asked again
+- name: Wait before querying the source again
   ansible.builtin.wait_for:
     timeout: "{{ __converge_next.pause | round(0, 'ceil') | int }}"
   check_mode: false
@@ -15,7 +15,7 @@
     config: "{{ topology_config | default(omit) }}"
     attempt: "{{ __converge_next.attempt }}"
   register: __converge_listing
-  # What a failed discovery ends is for the round to say: while a prune is being confirmed, the prune alone
+  # The reconciler decides what a failed discovery means. During a confirmation it cancels only the prune.
   failed_when: __converge_listing.status is not defined
 
 - name: Record the discovery

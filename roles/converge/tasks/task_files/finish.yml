@@ -6,7 +6,7 @@
   ansible.builtin.set_fact:
     converge_result: "{{ __converge_next.result }}"
 
-- name: Fail with the reason
+- name: Fail if the run failed
   ansible.builtin.fail:
     msg: "{{ __converge_next.msg }}"
   when: __converge_next.step == 'fail'

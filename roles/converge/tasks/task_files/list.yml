@@ -8,19 +8,19 @@
   check_mode: false
   when: __converge_next.pause > 0
 
-- name: Set the nodes to ask and clear their answers
+- name: Set converge_nodes and clear the previous views
   ansible.builtin.set_fact:
     converge_nodes: "{{ __converge_next.nodes }}"
     converge_views:
     converge_unreachable: {}
     converge_down: {}
 
-- name: List the views and record them
+- name: Read and record each node's peers
   block:
-    - name: Run the task file that lists the views
+    - name: Run list_nodes_tasks
       ansible.builtin.include_tasks:
         file: "{{ __converge_files.list_nodes_tasks }}"
-        # They only read, and in check mode a skipped command would look like one that printed nothing
+        # These tasks only read. In check mode, a skipped command would look like one that listed no peers.
         apply:
           check_mode: false
 

@@ -8,5 +8,5 @@
     __converge_next: {}
     converge_result: {}
 
-- name: Perform one step after the other
+- name: Run the steps in sequence
   ansible.builtin.include_tasks: task_files/next_step.yml

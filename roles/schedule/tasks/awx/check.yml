@@ -13,29 +13,29 @@
       - met: "{{ schedule_awx_image | length > 0 }}"
         else: "schedule_awx_image: is required with the backend awx"
       - met: "{{ schedule_awx_project_url | length > 0 }}"
-        else: "schedule_awx_project_url: is required with the backend awx, the git repository that has the inventory files"
+        else: "schedule_awx_project_url: is required with the backend awx. Set it to the git repository with the inventory files"
       - met: "{{ __schedule_awx_inventories | length > 0 }}"
-        else: "schedule_awx_inventories: is empty, name at least one file of the project that ends in .cluster.yml"
+        else: "schedule_awx_inventories: is empty. List at least one file in the project that ends in .cluster.yml"
       - met: "{{ __schedule_awx_unusable | length == 0 }}"
         else: >-
           schedule_awx_inventories: {{ __schedule_awx_unusable | join(', ') }}: must be a file in the project whose name ends in cluster.yml.
-          A directory is refused: an unreadable file in it would be skipped, and its topologies removed
+          Directories are not accepted, because AWX would skip an unreadable file in one and remove its topologies
       - met: "{{ schedule_inventories | length == 0 }}"
-        else: "schedule_inventories: AWX reads inventory files from the project, so name their paths there in schedule_awx_inventories"
+        else: "schedule_inventories: AWX reads inventory files from the project. List their paths in schedule_awx_inventories"
       - met: "{{ schedule_playbook == 'selfheal.cluster.converge' }}"
-        else: "schedule_playbook: AWX runs playbooks of the project, so name the path of one there in schedule_awx_playbook"
+        else: "schedule_playbook: AWX runs playbooks from the project. Set the playbook's path in schedule_awx_playbook"
       - met: "{{ __schedule_interval >= 60 and __schedule_interval % 60 == 0 }}"
         else: >-
-          schedule_interval: {{ schedule_interval }}: AWX starts jobs in whole minutes, so take 60 or a multiple of it, or the backend systemd or kubernetes
+          schedule_interval: {{ schedule_interval }}: AWX starts jobs in whole minutes. Use a multiple of 60 seconds, or the backend systemd or kubernetes
       - met: "{{ __schedule_interval % 60 != 0 or __schedule_interval in __schedule_awx_intervals }}"
         else: >-
-          schedule_interval: {{ schedule_interval }}: AWX begins anew at midnight UTC, so take one that divides a day, such as
+          schedule_interval: {{ schedule_interval }}: AWX restarts the schedule at midnight UTC. Use an interval that divides a day, such as
           {{ ((__schedule_awx_intervals | select('lt', __schedule_interval))[-1:]
               + (__schedule_awx_intervals | select('gt', __schedule_interval))[:1]) | join(' or ') }}
       - met: "{{ schedule_memory_path is match('$|/') }}"
-        else: "schedule_memory_path: {{ schedule_memory_path }}: is no absolute path"
+        else: "schedule_memory_path: {{ schedule_memory_path }}: is not an absolute path"
       - met: "{{ __schedule_awx_refused | length == 0 }}"
-        else: "schedule_secrets: {{ __schedule_awx_refused | join(', ') }}: AWX refuses names that begin with ANSIBLE_, and the name tower; rename it"
+        else: "schedule_secrets: {{ __schedule_awx_refused | join(', ') }}: AWX reserves the name tower and names that start with ANSIBLE_. Rename the secret"
     __schedule_awx_unusable: "{{ __schedule_awx_inventories | reject('match', '^(?!/)(?!(.*/)?\\.\\./).*(?i:cluster)\\.ya?ml$') }}"
     __schedule_awx_refused: "{{ schedule_secrets.keys() | select('match', '^(ANSIBLE_.*|tower)$') }}"
     __schedule_awx_intervals:

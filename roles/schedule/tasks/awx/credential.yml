@@ -2,15 +2,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Each secret is a file for a job
-- name: Make the credential type
+# AWX injects each secret into a job as a file
+- name: Create the credential type
   awx.awx.credential_type:
     name: "{{ __schedule_awx_type }}"
     description: "{{ __schedule_awx_mark }}"
     kind: cloud
     inputs: "{{ __schedule_awx_inputs }}"
     injectors: "{{ __schedule_awx_injectors }}"
-  register: __schedule_awx_made_type
+  register: __schedule_awx_applied_type
   when:
     - schedule_secrets | length > 0
     - >-
@@ -23,14 +23,14 @@
         {{ dict(__schedule_awx_names | zip(__schedule_awx_names)) | dict2items(key_name='id', value_name='label')
            | map('combine', {'type': 'string', 'secret': true, 'multiline': true}) }}
       required: "{{ __schedule_awx_names }}"
-    # These templates are AWX's
+    # AWX resolves these templates, not Ansible
     __schedule_awx_injectors:
       file: "{{ dict(__schedule_awx_names | map('regex_replace', '^', 'template.') | zip(__schedule_awx_names | map('regex_replace', '(.+)', '{{ \\1 }}'))) }}"
       env: >-
         {{ dict(__schedule_awx_names | map('regex_replace', '(.+)', '\1_FILE')
                 | zip(__schedule_awx_names | map('regex_replace', '(.+)', '{{ tower.filename.\1 }}'))) }}
 
-- name: Make the credential
+- name: Create the credential
   awx.awx.credential:
     name: "{{ schedule_name }}"
     description: "{{ __schedule_awx_mark }}"
@@ -38,7 +38,7 @@
     credential_type: "{{ __schedule_awx_credential_type.id | string }}"
     inputs: "{{ schedule_secrets }}"
     update_secrets: "{{ schedule_awx_update_secrets }}"
-  register: __schedule_awx_made_credential
+  register: __schedule_awx_applied_credential
   no_log: true
   when:
     - schedule_secrets | length > 0

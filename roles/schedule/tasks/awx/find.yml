@@ -17,16 +17,16 @@
     __schedule_awx_addresses: "{{ __schedule_awx_paths.values() | map('regex_replace', '^', __schedule_awx_url) }}"
   block:
     # AWX serves /api/v2/. The gateway of Red Hat's platform lists several APIs, and the controller's is /api/controller/v2/.
-    - name: Ask the server for the root of the API
+    - name: Find the root path of the API
       ansible.builtin.set_fact:
         __schedule_awx_root: >-
-          {{ (lookup('ansible.builtin.url', __schedule_awx_server ~ '/api/', **__schedule_awx_reading) | from_json).apis.controller
+          {{ (lookup('ansible.builtin.url', __schedule_awx_server ~ '/api/', **__schedule_awx_request) | from_json).apis.controller
              | default('') | regex_search('/api/[a-z/]*/$') or '/api/' }}
 
     - name: Read the objects in AWX
       ansible.builtin.set_fact:
         __schedule_awx_found: >-
-          {{ dict(__schedule_awx_paths.keys() | zip(lookup('ansible.builtin.url', *__schedule_awx_addresses, wantlist=true, **__schedule_awx_reading)
+          {{ dict(__schedule_awx_paths.keys() | zip(lookup('ansible.builtin.url', *__schedule_awx_addresses, wantlist=true, **__schedule_awx_request)
                                       | map('from_json') | map(attribute='results.0', default={}))) }}
   rescue:
     - name: Fail with the reason that AWX gave
@@ -35,8 +35,8 @@
       vars:
         __schedule_awx_status: "{{ ansible_failed_result.msg | regex_search('HTTP Error (\\d+)') | default('', true) }}"
         __schedule_awx_reason: >-
-          {{ {'HTTP Error 401': 'AWX lets in neither schedule_awx_token nor schedule_awx_username and schedule_awx_password (HTTP 401)',
-              'HTTP Error 403': 'AWX does not show this user what it has (HTTP 403), an administrator is needed',
-              'HTTP Error 404': 'is not the address of AWX (HTTP 404), which is one such as https://awx.example.net'}[__schedule_awx_status]
-             | default('is empty, give the address of AWX or set the environment variable CONTROLLER_HOST' if not schedule_awx_host
+          {{ {'HTTP Error 401': 'authentication failed (HTTP 401). Check schedule_awx_token, or schedule_awx_username and schedule_awx_password',
+              'HTTP Error 403': 'permission denied (HTTP 403). Log in as an AWX administrator',
+              'HTTP Error 404': 'no AWX API was found there (HTTP 404). Use the base URL, such as https://awx.example.net'}[__schedule_awx_status]
+             | default('is empty. Set it to the URL of AWX, or set the environment variable CONTROLLER_HOST' if not schedule_awx_host
                        else ansible_failed_result.msg | regex_replace('(?s)^.*plugin \S+ failed: ', '')) }}

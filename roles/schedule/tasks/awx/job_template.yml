@@ -2,45 +2,45 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Make the job template
+- name: Create the job template
   awx.awx.job_template:
     name: "{{ schedule_name }}"
     description: "{{ __schedule_awx_mark }}"
     organization: "{{ __schedule_awx_organization_id }}"
     job_type: run
     inventory: "{{ __schedule_awx_inventory.id | string }}"
-    project: "{{ __schedule_awx_made_project.id | string }}"
+    project: "{{ __schedule_awx_applied_project.id | string }}"
     playbook: "{{ schedule_awx_playbook }}"
     execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
-    credentials: "{{ ([__schedule_awx_made_credential.id | string] if schedule_secrets else []) + __schedule_awx_credentials }}"
+    credentials: "{{ ([__schedule_awx_applied_credential.id | string] if schedule_secrets else []) + __schedule_awx_credentials }}"
     notification_templates_error: "{{ __schedule_awx_notify }}"
     extra_vars: "{{ {'topology_memory': schedule_memory_path} if schedule_memory_path else {} }}"
     forks: "{{ schedule_awx_forks }}"
     job_slice_count: "{{ schedule_awx_slices }}"
     timeout: "{{ __schedule_deadline }}"
-    # No two runs at a time, and a run by hand may be for one topology, which is in one slice, and only to see what it would do
+    # Runs must not overlap. A manual launch may limit the job to one topology, use a single slice, or use check mode.
     allow_simultaneous: false
     ask_limit_on_launch: true
     ask_job_slice_count_on_launch: true
     ask_job_type_on_launch: true
     survey_enabled: "{{ schedule_awx_survey | length > 0 }}"
     survey_spec: "{{ {'name': '', 'description': '', 'spec': schedule_awx_survey} if schedule_awx_survey else {} }}"
-  register: __schedule_awx_made_template
+  register: __schedule_awx_applied_template
   when:
     - __schedule_awx_execution_environment.id is defined
     - __schedule_awx_inventory.id is defined
-    - __schedule_awx_made_project.id is defined
-    - __schedule_awx_made_credential.id is defined or not schedule_secrets
+    - __schedule_awx_applied_project.id is defined
+    - __schedule_awx_applied_credential.id is defined or not schedule_secrets
 
 - name: Find the schedule
   ansible.builtin.set_fact:
     __schedule_awx_found_schedule: >-
-      {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ __schedule_awx_path, **__schedule_awx_reading) | from_json).results | first | default({})
-         if __schedule_awx_made_template.id is defined else {} }}
+      {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ __schedule_awx_path, **__schedule_awx_request) | from_json).results | first | default({})
+         if __schedule_awx_applied_template.id is defined else {} }}
   vars:
-    __schedule_awx_path: "schedules/?name={{ schedule_name | urlencode }}&unified_job_template={{ __schedule_awx_made_template.id }}"
+    __schedule_awx_path: "schedules/?name={{ schedule_name | urlencode }}&unified_job_template={{ __schedule_awx_applied_template.id }}"
 
-- name: Make the schedule
+- name: Create the schedule
   awx.awx.schedule:
     name: "{{ schedule_name }}"
     description: "{{ __schedule_awx_mark }}"
@@ -48,12 +48,12 @@
     organization: "{{ __schedule_awx_organization_id }}"
     rrule: "{{ __schedule_awx_rule }}"
     enabled: true
-  register: __schedule_awx_made_schedule
+  register: __schedule_awx_applied_schedule
   when:
-    - __schedule_awx_made_template.id is defined
+    - __schedule_awx_applied_template.id is defined
     - >-
       [__schedule_awx_found_schedule.description | default, __schedule_awx_found_schedule.rrule | default, __schedule_awx_found_schedule.enabled | default]
       != [__schedule_awx_mark, __schedule_awx_rule, true]
   vars:
-    # The start is fixed, or each run would be a change
+    # The start time is fixed, because otherwise every run of the role would report a change
     __schedule_awx_rule: "DTSTART:20260101T000000Z RRULE:FREQ=MINUTELY;INTERVAL={{ (__schedule_interval / 60) | int }}"

@@ -2,24 +2,25 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check that no object of somebody else has the name
+- name: Check that no unrelated AWX object has the schedule's name
   ansible.builtin.assert:
     that: __schedule_awx_foreign | length == 0
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: AWX already has {{ __schedule_awx_foreign | join(' and ') | replace('_', ' ') }} of that name that was not made here (its
-      description is not "{{ __schedule_awx_mark }}"); take another schedule_name
+      {{ __schedule_subject }}: these AWX objects already have this name but were not created by this role: {{
+      __schedule_awx_foreign | join(' and ') | replace('_', ' ') }} (the description is not "{{ __schedule_awx_mark
+      }}"). Choose another schedule_name.
   vars:
     __schedule_awx_foreign: >-
       {{ __schedule_awx_found | dict2items | rejectattr('key', 'eq', 'organization') | selectattr('value')
          | rejectattr('value.description', 'eq', __schedule_awx_mark) | map(attribute='key') }}
 
-- name: Make the organization
+- name: Create the organization
   ansible.builtin.import_tasks: organization.yml
   vars:
     __schedule_awx_is_ours: "{{ __schedule_awx_found.organization.description | default(__schedule_awx_mark) == __schedule_awx_mark }}"
 
-- name: Make the execution environment
+- name: Create the execution environment
   awx.awx.execution_environment:
     name: "{{ schedule_name }}"
     description: "{{ __schedule_awx_mark }}"
@@ -27,7 +28,7 @@
     image: "{{ schedule_awx_image }}"
     pull: "{{ schedule_awx_image_pull }}"
     credential: "{{ schedule_awx_image_credential | default(omit) }}"
-  register: __schedule_awx_made_image
+  register: __schedule_awx_applied_image
   when:
     - __schedule_awx_organization_id != ''
     - schedule_awx_image_credential is defined or __schedule_awx_image_now != __schedule_awx_image_wanted
@@ -37,23 +38,23 @@
       {{ [__schedule_awx_found.execution_environment.image | default, __schedule_awx_found.execution_environment.pull | default,
           __schedule_awx_found.execution_environment.organization | default | string] }}
 
-- name: Make the credential
+- name: Create the credential
   ansible.builtin.import_tasks: credential.yml
 
-- name: Make the project
+- name: Create the project
   ansible.builtin.import_tasks: project.yml
 
-- name: Make the inventory
+- name: Create the inventory
   ansible.builtin.import_tasks: inventory.yml
 
-- name: Make the job template and its schedule
+- name: Create the job template and its schedule
   ansible.builtin.import_tasks: job_template.yml
 
 - name: Check the topologies that AWX has read
   ansible.builtin.import_tasks: topologies.yml
   vars:
     __schedule_awx_read: "{{ __schedule_awx_sources | default([]) }}"
-    # After the first one of each file
+    # The pages of hosts after the first page of each inventory source
     __schedule_awx_pages: "{{ (__schedule_awx_paths or '').split() }}"
     __schedule_awx_paths: >-
       {%- for source, first in __schedule_awx_read | zip(__schedule_awx_first) -%}
@@ -62,22 +63,22 @@
       {%- endfor -%}
       {%- endfor -%}
 
-- name: Remove the credentials of secrets with other names, which no job uses any more
+- name: Remove the credentials of secrets that were renamed or dropped
   ansible.builtin.include_tasks: awx/remove_credentials.yml
   vars:
     __schedule_awx_kept_type: "{{ __schedule_awx_credential_type.id | default(0) }}"
 
-- name: Show what would be made as well
+- name: List the other objects that a real run would create
   ansible.builtin.debug:
-    msg: "{{ __schedule_subject }}: would make the {{ __schedule_awx_missing | join(', ') }} as well"
+    msg: "{{ __schedule_subject }}: would create the {{ __schedule_awx_missing | join(', ') }} as well"
   when: __schedule_awx_missing | length > 0
   changed_when: true
   vars:
     __schedule_awx_made:
       execution environment: "{{ __schedule_awx_execution_environment }}"
-      credential: "{{ __schedule_awx_made_credential if schedule_secrets else {'id': 'none'} }}"
-      project: "{{ __schedule_awx_made_project }}"
+      credential: "{{ __schedule_awx_applied_credential if schedule_secrets else {'id': 'none'} }}"
+      project: "{{ __schedule_awx_applied_project }}"
       inventory: "{{ __schedule_awx_inventory }}"
-      job template: "{{ __schedule_awx_made_template }}"
-      schedule: "{{ __schedule_awx_found_schedule or __schedule_awx_made_schedule }}"
+      job template: "{{ __schedule_awx_applied_template }}"
+      schedule: "{{ __schedule_awx_found_schedule or __schedule_awx_applied_schedule }}"
     __schedule_awx_missing: "{{ __schedule_awx_made | dict2items | selectattr('value.id', 'undefined') | map(attribute='key') }}"

@@ -8,14 +8,15 @@
 - name: Check that awx.awx is installed
   ansible.builtin.import_tasks: available.yml
 
-- name: Show what jobs without a memory never do
+- name: Explain the limits of jobs without a state directory
   ansible.builtin.debug:
     msg: >-
-      {{ __schedule_subject }}: each job begins without a memory: max_prune counts over its own run alone, and no member is ever pruned whose absence takes
-      time, as with DNS; schedule_memory_path names a mounted directory for one
+      {{ __schedule_subject }}: each job starts without stored state. max_prune therefore applies to each job
+      separately, and members that must first be missing for some time (as with DNS, etcd and RabbitMQ) are never
+      pruned. To keep state, set schedule_memory_path to a mounted directory.
   when: not schedule_memory_path
 
-- name: Make the objects in AWX
+- name: Create the objects in AWX
   ansible.builtin.include_tasks: awx/session.yml
   vars:
     __schedule_awx_tasks: awx/objects.yml

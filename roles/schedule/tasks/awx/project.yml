@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Make the project
+- name: Create the project
   awx.awx.project:
     name: "{{ schedule_name }} project"
     description: "{{ __schedule_awx_mark }}"
@@ -14,17 +14,17 @@
     scm_update_on_launch: true
     scm_update_cache_timeout: "{{ __schedule_awx_cache }}"
     timeout: "{{ __schedule_awx_update_timeout }}"
-    # It would wait for its first update alone, and never look at a later one
+    # The module would wait only for the first update. The next task waits for every update.
     wait: false
-  register: __schedule_awx_made_project
+  register: __schedule_awx_applied_project
   when: __schedule_awx_organization_id != ''
 
-- name: Update the project, and fail if AWX cannot
+- name: Update the project and report any failure
   when: not ansible_check_mode
   block:
     - name: Update the project
       awx.awx.project_update:
-        name: "{{ __schedule_awx_made_project.id | string }}"
+        name: "{{ __schedule_awx_applied_project.id | string }}"
         interval: 1
         timeout: "{{ __schedule_awx_update_timeout }}"
       register: __schedule_awx_update
@@ -32,5 +32,5 @@
     - name: Fail with the log of the update
       ansible.builtin.include_tasks: awx/failed.yml
       vars:
-        __schedule_awx_what: "schedule_awx_project_url: {{ schedule_awx_project_url }}: AWX could not update the project"
+        __schedule_awx_problem: "schedule_awx_project_url: {{ schedule_awx_project_url }}: AWX could not update the project"
         __schedule_awx_log: project_updates

@@ -4,21 +4,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Check that the schedule is in this organization
   ansible.builtin.assert:
-    that: __schedule_awx_known == __schedule_awx_mark or not __schedule_awx_known.startswith(__schedule_awx_mark_of_any)
+    that: __schedule_awx_known == __schedule_awx_mark or not __schedule_awx_known.startswith(__schedule_awx_mark_prefix)
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_awx_organization: {{ schedule_awx_organization }}: the schedule is in the organization
-      {{ __schedule_awx_known.removeprefix(__schedule_awx_mark_of_any) }}, so name that one
+      {{ __schedule_awx_known.removeprefix(__schedule_awx_mark_prefix) }}. Set schedule_awx_organization to that name.
   vars:
     __schedule_awx_known: "{{ __schedule_awx_found.execution_environment.description | default('') }}"
 
-- name: Check that nobody else uses what would be removed
+- name: Check that no other AWX object uses the schedule's objects
   ansible.builtin.assert:
     that: __schedule_awx_users | length == 0
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: schedule_state: {{ __schedule_awx_users | unique | join(', ') }}: uses the job template, the project, the inventory or the
-      execution environment of this schedule, so give it another one first
+      {{ __schedule_subject }}: schedule_state: cannot remove the schedule, because its job template, project, inventory
+      or execution environment is used by {{ __schedule_awx_users | unique | join(', ') }}. Remove that dependency
+      first.
   vars:
     __schedule_awx_parts: >-
       {{ __schedule_awx_found | dict2items | selectattr('key', 'in', ['execution_environment', 'inventory', 'project'])
@@ -27,14 +28,14 @@
     __schedule_awx_project: "{{ __schedule_awx_parts | selectattr('key', 'eq', 'project') | map(attribute='value.id') | first | default(0) }}"
     __schedule_awx_template: >-
       {{ __schedule_awx_found.job_template.id if __schedule_awx_found.job_template.description | default('') == __schedule_awx_mark else 0 }}
-    __schedule_awx_asked:
+    __schedule_awx_user_urls:
       - "{{ __schedule_awx_url }}job_templates/?page_size=200{{ __schedule_awx_query }}"
       - "{{ __schedule_awx_url }}inventory_sources/?page_size=200&source_project={{ __schedule_awx_project }}"
     __schedule_awx_workflows: >-
       {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ 'workflow_job_template_nodes/?page_size=200&unified_job_template=' ~ __schedule_awx_template,
-                 **__schedule_awx_reading) | from_json).results | map(attribute='summary_fields.workflow_job_template.name') }}
+                 **__schedule_awx_request) | from_json).results | map(attribute='summary_fields.workflow_job_template.name') }}
     __schedule_awx_users: >-
-      {{ __schedule_awx_workflows + (lookup('ansible.builtin.url', *__schedule_awx_asked, wantlist=true, **__schedule_awx_reading)
+      {{ __schedule_awx_workflows + (lookup('ansible.builtin.url', *__schedule_awx_user_urls, wantlist=true, **__schedule_awx_request)
          | map('from_json') | map(attribute='results') | flatten | rejectattr('description', 'eq', __schedule_awx_mark) | map(attribute='name'))
          if __schedule_awx_parts else [] }}
 
@@ -46,27 +47,27 @@
     state: absent
   when: __schedule_awx_found.job_template.description | default('') == __schedule_awx_mark
 
-- name: Cancel each job that waits for the one before it
+- name: Cancel the pending jobs
   awx.awx.job_cancel:
     job_id: "{{ item }}"
   loop: >-
     {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ 'jobs/?page_size=200&status=pending&job_template='
-                                      ~ __schedule_awx_found.job_template.id, **__schedule_awx_reading)
+                                      ~ __schedule_awx_found.job_template.id, **__schedule_awx_request)
         | from_json).results | map(attribute='id') }}
   when: __schedule_awx_found.job_template.description | default('') == __schedule_awx_mark
 
-# Those of a template with slices are workflows, for which awx.awx has no module
-- name: Cancel each sliced job that waits for the one before it
+# Sliced jobs are workflow jobs, and awx.awx has no module that cancels those
+- name: Cancel the pending sliced jobs
   ansible.builtin.uri:
     url: "{{ __schedule_awx_url }}workflow_jobs/{{ item }}/cancel/"
     method: POST
     status_code: 202
-  # The token is in a header, which is shown otherwise
+  # The output would show the token in the request header
   no_log: true
   changed_when: true
   loop: >-
     {{ (lookup('ansible.builtin.url', __schedule_awx_url ~ 'workflow_jobs/?page_size=200&status=pending&job_template='
-                                      ~ __schedule_awx_found.job_template.id, **__schedule_awx_reading)
+                                      ~ __schedule_awx_found.job_template.id, **__schedule_awx_request)
         | from_json).results | map(attribute='id') }}
   when: __schedule_awx_found.job_template.description | default('') == __schedule_awx_mark
 

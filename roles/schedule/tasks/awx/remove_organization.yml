@@ -2,11 +2,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# AWX removes it in the background
+# AWX deletes an inventory in the background
 - name: Wait until AWX has removed the inventory
   ansible.builtin.set_fact:
     __schedule_awx_inside: >-
-      {{ lookup('ansible.builtin.url', *__schedule_awx_addresses, wantlist=true, **__schedule_awx_reading)
+      {{ lookup('ansible.builtin.url', *__schedule_awx_addresses, wantlist=true, **__schedule_awx_request)
          | map('from_json') | map(attribute='count') }}
   until: ansible_check_mode or __schedule_awx_inside[0] == 0
   retries: 12

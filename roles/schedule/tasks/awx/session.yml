@@ -2,34 +2,35 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Forget the name of the token's parameter
+- name: Assume that the token parameter is controller_oauthtoken
   ansible.builtin.set_fact:
     __schedule_awx_takes_aap_token: false
 
 - name: Log in to AWX
-  # The API is asked from the control host, whichever hosts the play has
+  # The API is always called from the controller, whichever hosts the play has
   delegate_to: localhost
   become: false
   vars:
     __schedule_awx_server: "{{ schedule_awx_host | regex_replace('^(?!https?://)', 'https://') | regex_replace('/+$', '') }}"
     __schedule_awx_url: "{{ __schedule_awx_server }}{{ __schedule_awx_root }}v2/"
-    # For the lookup ansible.builtin.url, which reads where awx.awx has no module for it
-    __schedule_awx_reading: "{{ __schedule_awx_login | combine({'split_lines': false, 'timeout': 60}) }}"
+    # Arguments for the lookup ansible.builtin.url, which reads what awx.awx has no module for
+    __schedule_awx_request: "{{ __schedule_awx_login | combine({'split_lines': false, 'timeout': 60}) }}"
     __schedule_awx_login: >-
       {{ {'validate_certs': schedule_awx_validate_certs | bool}
          | combine({'headers': {'Authorization': 'Bearer ' ~ schedule_awx_token}} if schedule_awx_token
                    else {'username': schedule_awx_username, 'password': schedule_awx_password, 'force_basic_auth': true}) }}
-    # In check mode nothing is made, and what is not there has no id
-    __schedule_awx_organization_id: "{{ __schedule_awx_made_organization.id | default(__schedule_awx_found.organization.id) | default('') | string }}"
-    # A module takes longer than all that is read here, so those that would change nothing are left out
-    __schedule_awx_inventory: "{{ __schedule_awx_found.inventory or __schedule_awx_made_inventory }}"
-    __schedule_awx_execution_environment: "{{ __schedule_awx_found.execution_environment or __schedule_awx_made_image }}"
-    __schedule_awx_credential_type: "{{ __schedule_awx_found.credential_type or __schedule_awx_made_type }}"
-    # Only what has it was made here. Some names count for all organizations, so that it names ours
-    __schedule_awx_mark: "{{ __schedule_awx_mark_of_any }}{{ schedule_awx_organization }}"
-    __schedule_awx_mark_of_any: "Made by the role selfheal.cluster.schedule for {{ schedule_name }}, organization "
+    # Check mode creates nothing, so a missing object has no ID
+    __schedule_awx_organization_id: "{{ __schedule_awx_applied_organization.id | default(__schedule_awx_found.organization.id) | default('') | string }}"
+    # Modules are much slower than lookups, so a module that would change nothing is skipped
+    __schedule_awx_inventory: "{{ __schedule_awx_found.inventory or __schedule_awx_applied_inventory }}"
+    __schedule_awx_execution_environment: "{{ __schedule_awx_found.execution_environment or __schedule_awx_applied_image }}"
+    __schedule_awx_credential_type: "{{ __schedule_awx_found.credential_type or __schedule_awx_applied_type }}"
+    # This description marks the objects that the role created. It includes the organization, because some names are
+    # global in AWX.
+    __schedule_awx_mark: "{{ __schedule_awx_mark_prefix }}{{ schedule_awx_organization }}"
+    __schedule_awx_mark_prefix: "Made by the role selfheal.cluster.schedule for {{ schedule_name }}, organization "
     __schedule_awx_marked: "?page_size=200&description={{ __schedule_awx_mark | urlencode }}"
-    # AWX changes no type of a credential that is in use, so that secrets with other names have a type with another name
+    # AWX cannot modify a credential type that is in use, so each set of secret names gets its own type
     __schedule_awx_type: "{{ schedule_name }} {{ (schedule_secrets | sort | join(' ') | hash('sha1'))[:8] }}"
   module_defaults:
     group/awx.awx.controller:
@@ -40,7 +41,7 @@
       controller_password: "{{ schedule_awx_password }}"
       validate_certs: "{{ schedule_awx_validate_certs }}"
       request_timeout: 60
-    # For what awx.awx has no module for
+    # For the requests that awx.awx has no module for
     ansible.builtin.uri:
       headers: "{{ __schedule_awx_login.headers | default({}) }}"
       url_username: "{{ __schedule_awx_login.username | default(omit) }}"
@@ -51,8 +52,9 @@
     - name: Find the API and the objects
       ansible.builtin.include_tasks: awx/find.yml
 
-    # Newer releases of the collection renamed controller_oauthtoken. A variable of the environment would show in an argument list.
-    - name: Try the name of the token's parameter
+    # Newer releases of awx.awx renamed controller_oauthtoken. An environment variable would expose the token in an
+    # argument list.
+    - name: Test whether awx.awx accepts controller_oauthtoken
       awx.awx.job_list:
         query: {id: 0}
       environment: &root
@@ -63,11 +65,11 @@
       no_log: true
       when: schedule_awx_token | length > 0
 
-    - name: Record the name of the token's parameter
+    - name: Record which token parameter awx.awx accepts
       ansible.builtin.set_fact:
         __schedule_awx_takes_aap_token: "{{ __schedule_awx_trial.msg | default('') is search('Unsupported parameters.*controller_oauthtoken') }}"
 
-    - name: Make or remove the objects
+    - name: Create or remove the objects
       ansible.builtin.include_tasks:
         file: "{{ __schedule_awx_tasks }}"
         apply:

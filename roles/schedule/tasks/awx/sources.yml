@@ -6,14 +6,14 @@
   ansible.builtin.set_fact:
     __schedule_awx_earlier: "{{ __schedule_awx_present_sources }}"
 
-- name: Make an inventory source of each inventory file
+- name: Create an inventory source for each inventory file
   awx.awx.inventory_source:
     name: "{{ item }}"
     description: "{{ __schedule_awx_mark }}"
     inventory: "{{ __schedule_awx_inventory.id | string }}"
     organization: "{{ __schedule_awx_organization_id }}"
     source: scm
-    source_project: "{{ __schedule_awx_made_project.id | string }}"
+    source_project: "{{ __schedule_awx_applied_project.id | string }}"
     source_path: "{{ item }}"
     execution_environment: "{{ __schedule_awx_execution_environment.id | string }}"
     overwrite: true
@@ -23,26 +23,27 @@
     timeout: "{{ __schedule_awx_update_timeout }}"
     source_vars: "{{ __schedule_awx_environment }}"
   loop: "{{ __schedule_awx_inventories }}"
-  register: __schedule_awx_made_sources
-  when: __schedule_awx_right | selectattr('name', 'eq', item) | selectattr('source_path', 'eq', item) | length == 0
+  register: __schedule_awx_applied_sources
+  when: __schedule_awx_up_to_date | selectattr('name', 'eq', item) | selectattr('source_path', 'eq', item) | length == 0
   vars:
-    # Environment variables of the update. AWX itself names the collections' place to no ansible-core from 2.19 on.
+    # Environment variables for the update. AWX sets the collections path in a way that ansible-core 2.19 and newer
+    # ignore.
     __schedule_awx_environment:
       ANSIBLE_COLLECTIONS_PATH: /runner/requirements_collections:/usr/share/ansible/collections
       SELFHEAL_CLUSTER_DISCOVER: "false"
-    __schedule_awx_right: >-
+    __schedule_awx_up_to_date: >-
       {{ __schedule_awx_earlier | selectattr('description', 'eq', __schedule_awx_mark) | selectattr('source', 'eq', 'scm')
-         | selectattr('source_project', 'eq', __schedule_awx_made_project.id | int)
+         | selectattr('source_project', 'eq', __schedule_awx_applied_project.id | int)
          | selectattr('execution_environment', 'eq', __schedule_awx_execution_environment.id | int)
          | selectattr('overwrite') | selectattr('overwrite_vars') | selectattr('update_on_launch')
          | selectattr('update_cache_timeout', 'eq', __schedule_awx_cache) | selectattr('timeout', 'eq', __schedule_awx_update_timeout)
          | selectattr('source_vars', 'eq', __schedule_awx_environment | to_json) }}
 
-- name: Read them again, with those that are new
+- name: Read the inventory sources again, including the new ones
   ansible.builtin.set_fact:
     __schedule_awx_known: "{{ __schedule_awx_present_sources }}"
 
-- name: Keep those of the inventory files, in their order
+- name: Select the inventory sources of the listed files, in order
   ansible.builtin.set_fact:
     __schedule_awx_sources: "{{ __schedule_awx_inventories | select('in', __schedule_awx_by_name) | map('extract', __schedule_awx_by_name) }}"
   vars:
@@ -50,23 +51,24 @@
 
 - name: Remove each inventory source whose file is no longer listed
   ansible.builtin.include_tasks: awx/remove_source.yml
-  loop: "{{ __schedule_awx_gone }}"
+  loop: "{{ __schedule_awx_obsolete }}"
   loop_control:
     loop_var: __schedule_awx_source
     label: "{{ __schedule_awx_source.name }}"
 
-# AWX removes a topology with the file that it was in, also if another one lists it now: so all but the last are read once more
-- name: Update each inventory source that is new, that has failed, or whose file or image is another one now, and all if one is gone
+# If a topology moves to another file, updating its old source deletes it. All sources but the last are therefore
+# updated twice.
+- name: Update the inventory sources that are new, failed or outdated
   ansible.builtin.include_tasks: awx/update_source.yml
-  loop: "{{ __schedule_awx_sources + (__schedule_awx_sources[:-1] if __schedule_awx_before else []) }}"
+  loop: "{{ __schedule_awx_sources + (__schedule_awx_sources[:-1] if __schedule_awx_was_updated else []) }}"
   loop_control:
     loop_var: __schedule_awx_source
     label: "{{ __schedule_awx_source.name }}"
   when:
     - not ansible_check_mode
     - >-
-      __schedule_awx_gone | length > 0 or __schedule_awx_source.name in __schedule_awx_changed or __schedule_awx_update.changed
-      or __schedule_awx_made_image.changed or __schedule_awx_source.status in ['never updated', 'failed', 'error', 'canceled']
+      __schedule_awx_obsolete | length > 0 or __schedule_awx_source.name in __schedule_awx_changed or __schedule_awx_update.changed
+      or __schedule_awx_applied_image.changed or __schedule_awx_source.status in ['never updated', 'failed', 'error', 'canceled']
   vars:
-    __schedule_awx_changed: "{{ __schedule_awx_made_sources.results | selectattr('changed') | map(attribute='item') }}"
-    __schedule_awx_before: "{{ __schedule_awx_known | selectattr('status', 'eq', 'successful') | length > 0 }}"
+    __schedule_awx_changed: "{{ __schedule_awx_applied_sources.results | selectattr('changed') | map(attribute='item') }}"
+    __schedule_awx_was_updated: "{{ __schedule_awx_known | selectattr('status', 'eq', 'successful') | length > 0 }}"

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Update the inventory source, and fail if AWX cannot
+- name: Update the inventory source and report any failure
   block:
     - name: Update the inventory source
       awx.awx.inventory_source_update:
@@ -16,5 +16,5 @@
     - name: Fail with the log of the update
       ansible.builtin.include_tasks: awx/failed.yml
       vars:
-        __schedule_awx_what: "schedule_awx_inventories: {{ __schedule_awx_source.name }}: AWX could not read the topologies"
+        __schedule_awx_problem: "schedule_awx_inventories: {{ __schedule_awx_source.name }}: AWX could not read the topologies"
         __schedule_awx_log: inventory_updates

@@ -2,10 +2,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at the host
-  ansible.builtin.include_tasks: host/look.yml
+- name: Gather facts about the host
+  ansible.builtin.include_tasks: host/probe.yml
   vars:
-    __schedule_places: ["{{ __schedule_cron_place }}"]
+    __schedule_paths: ["{{ __schedule_cron_file }}"]
 
 - name: Remove the units
   ansible.builtin.include_tasks: systemd/remove.yml

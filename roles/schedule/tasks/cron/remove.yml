@@ -6,16 +6,16 @@
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
-  loop: "{{ __schedule_seen.own | intersect([__schedule_cron_place]) }}"
+  loop: "{{ __schedule_facts.own | intersect([__schedule_cron_file]) }}"
 
-- name: Wait until the run that goes on has ended
+- name: Wait for the current run to finish
   ansible.builtin.command:
     argv: "{{ __schedule_cron_under_lock + ['true'] }}"
     removes: "{{ __schedule_home }}/lock"
   changed_when: false
 
-# After the last schedule the directory of all their homes goes as well
-- name: Remove the home of the schedule
+# With the last schedule, the shared parent directory is removed too
+- name: Remove the schedule's home directory
   ansible.builtin.file:
-    path: "{{ __schedule_home | dirname if __schedule_home | dirname in __schedule_seen.last else __schedule_home }}"
+    path: "{{ __schedule_home | dirname if __schedule_home | dirname in __schedule_facts.last else __schedule_home }}"
     state: absent

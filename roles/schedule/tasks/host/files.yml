@@ -2,15 +2,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Make the directory of all schedules
+- name: Create the parent of all schedules' directories
   ansible.builtin.file:
     path: "{{ __schedule_directory | dirname }}"
     state: directory
     owner: root
     mode: "0755"
 
-# Whoever could put a link there would be shown by root where to write next time.
-- name: Make the directory of the schedule
+# Root owns it. A user who could plant a symlink here could redirect root's next write.
+- name: Create the directory of the schedule
   ansible.builtin.file:
     path: "{{ __schedule_directory }}"
     state: directory
@@ -23,7 +23,7 @@
     dest: "{{ __schedule_directory }}/{{ item | basename }}"
     owner: "{{ __schedule_user }}"
     mode: "0600"
-  # They may hold a secret in the clear
+  # An inventory may contain a plain-text secret
   diff: false
   loop: "{{ __schedule_inventory_files }}"
   register: __schedule_inventories_copied
@@ -39,12 +39,12 @@
   loop: "{{ schedule_secrets.keys() | list }}"
   register: __schedule_secrets_written
 
-- name: Remove the files that are no longer named
+- name: Remove inventories and secrets that are no longer listed
   ansible.builtin.file:
     path: "{{ __schedule_directory }}/{{ item }}"
     state: absent
   loop: >-
-    {{ __schedule_seen.files | select('search', '[.](secret|cfg|ya?ml)$|^run$') | difference(__schedule_inventory_names)
+    {{ __schedule_facts.files | select('search', '[.](secret|cfg|ya?ml)$|^run$') | difference(__schedule_inventory_names)
        | difference(['run'] if schedule_backend == 'cron' else [])
        | difference(['ansible.cfg'] if __schedule_config | bool else [])
        | difference(schedule_secrets.keys() | map('regex_replace', '$', '.secret')) }}

@@ -12,22 +12,22 @@
       ca_cert: "{{ schedule_kubernetes_ca_cert | default(omit) }}"
       validate_certs: "{{ schedule_kubernetes_validate_certs | default(omit) }}"
   vars:
-    # A Role has the name of a namespace in front, which nobody else gives it.
+    # Roles are not checked for name clashes, because their names start with the schedule's namespace.
     __schedule_kubernetes_named: >-
       {{ lookup('ansible.builtin.template', 'kubernetes/identities.json.j2', template_vars={
            '__schedule_role_namespaces': [],
            '__schedule_kinds': ['Secret', 'CronJob', 'Deployment']})
          | from_json }}
-    __schedule_kubernetes_there: "{{ __schedule_kubernetes_found.results | map(attribute='resources') | flatten }}"
-    __schedule_kubernetes_strangers: >-
+    __schedule_kubernetes_existing: "{{ __schedule_kubernetes_found.results | map(attribute='resources') | flatten }}"
+    __schedule_kubernetes_foreign_text: >-
       {%- set part = 'app.kubernetes.io/part-of' -%}
-      {%- for object in __schedule_kubernetes_there
+      {%- for object in __schedule_kubernetes_existing
             if (object.metadata.labels | default({}, true))[part] | default('') != __schedule_kubernetes_labels[part] -%}
       {{ object.kind }}{{ ' ' }}
       {%- endfor -%}
-    __schedule_kubernetes_strange: "{{ __schedule_kubernetes_strangers | default('', true) | split }}"
-    __schedule_kubernetes_in_the_way: "{{ __schedule_kubernetes_objects | map(attribute='kind') | select('in', __schedule_kubernetes_strange) }}"
-    __schedule_kubernetes_account: "{{ __schedule_kubernetes_there | selectattr('kind', 'eq', 'ServiceAccount') | first | default({}) }}"
+    __schedule_kubernetes_foreign: "{{ __schedule_kubernetes_foreign_text | default('', true) | split }}"
+    __schedule_kubernetes_conflicts: "{{ __schedule_kubernetes_objects | map(attribute='kind') | select('in', __schedule_kubernetes_foreign) }}"
+    __schedule_kubernetes_account: "{{ __schedule_kubernetes_existing | selectattr('kind', 'eq', 'ServiceAccount') | first | default({}) }}"
     __schedule_kubernetes_role_namespaces: >-
       {{ (__schedule_kubernetes_account.metadata.annotations | default({}, true))[__schedule_kubernetes_mark] | default('') | split(',') | select }}
     __schedule_kubernetes_leftovers: >-
@@ -35,9 +35,9 @@
            '__schedule_role_namespaces': __schedule_kubernetes_role_namespaces,
            '__schedule_kinds': ['Secret', 'CronJob', 'Deployment']})
          | from_json
-         | difference(__schedule_kubernetes_objects) | rejectattr('kind', 'in', __schedule_kubernetes_strange) | reverse }}
+         | difference(__schedule_kubernetes_objects) | rejectattr('kind', 'in', __schedule_kubernetes_foreign) | reverse }}
   block:
-    - name: Read what has the name of the schedule
+    - name: Read the existing objects with the schedule's name
       kubernetes.core.k8s_info:
         api_version: "{{ item.apiVersion }}"
         kind: "{{ item.kind }}"
@@ -49,16 +49,16 @@
         label: "{{ item.kind }}"
       register: __schedule_kubernetes_found
 
-    # A schedule called chat must not take the place of what an app of this name has, nor take it away.
-    - name: Check that nothing of somebody else has the name
+    # A schedule called chat must not replace or remove the objects of an application called chat.
+    - name: Check that no unrelated object has the schedule's name
       ansible.builtin.assert:
-        that: __schedule_kubernetes_in_the_way | length == 0
+        that: __schedule_kubernetes_conflicts | length == 0
         quiet: true
         fail_msg: >-
-          {{ __schedule_subject }}: schedule_name: there is {{ __schedule_kubernetes_in_the_way | map('regex_replace', '$', ' ' ~ schedule_name) | join(', ') }}
-          in namespace {{ schedule_kubernetes_namespace }} already, which this role has not made; choose another name
+          {{ __schedule_subject }}: schedule_name: {{ __schedule_kubernetes_conflicts | map('regex_replace', '$', ' ' ~ schedule_name) | join(', ') }}
+          already exists in namespace {{ schedule_kubernetes_namespace }} and was not created by this role. Choose another name.
 
-    # What the API answers may hold the secrets, so that this is apart from the rest.
+    # Secrets have their own task with no_log, because the API's response may contain them.
     - name: Remove the secrets that are no longer needed
       kubernetes.core.k8s:
         definition: "{{ __schedule_kubernetes_leftovers | selectattr('kind', 'eq', 'Secret') }}"
@@ -86,7 +86,7 @@
       vars:
         __schedule_kubernetes_batch: "{{ __schedule_kubernetes_objects | selectattr('kind', 'eq', 'Secret') }}"
 
-    # All at once takes a fraction of the time, and each by itself shows its difference.
+    # One batch is much faster. With --diff, each object is applied separately so that its diff is shown.
     - name: Apply the other objects
       kubernetes.core.k8s:
         definition: "{{ lookup('ansible.builtin.template', 'kubernetes/objects.yml.j2') | from_yaml_all }}"

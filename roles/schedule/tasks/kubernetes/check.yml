@@ -11,5 +11,5 @@
     quiet: true
     fail_msg: >-
       {{ __schedule_subject }}: schedule_kubernetes_namespace:
-      {{ schedule_kubernetes_namespace | default('') | to_json ~ ' is not a name of a namespace' if schedule_kubernetes_namespace is defined
+      {{ schedule_kubernetes_namespace | default('') | to_json ~ ' is not a valid namespace name' if schedule_kubernetes_namespace is defined
          else 'is required by the backend kubernetes' }}

@@ -13,24 +13,25 @@
     that: schedule_kubernetes_image | default('', true) is regex('^[^\s]+$')
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: schedule_kubernetes_image: is required, an execution environment with this collection and the Python library
-      kubernetes, such as registry.example.com/selfheal-ee:1.0.0
+      {{ __schedule_subject }}: schedule_kubernetes_image: is required. Set it to an image with this collection and the
+      Python library kubernetes, such as registry.example.com/selfheal-ee:1.0.0
 
-- name: Check that a process of the loop lasts 10 minutes or more
+- name: Check that schedule_loop_duration is at least 10 minutes
   ansible.builtin.assert:
     that: __schedule_loop_duration >= 600
     quiet: true
     fail_msg: >-
-      {{ __schedule_subject }}: schedule_loop_duration: {{ schedule_loop_duration }}: Kubernetes puts off the next start of a container that ends
-      within 10 minutes, for up to 5 minutes; take 600 or more
+      {{ __schedule_subject }}: schedule_loop_duration: {{ schedule_loop_duration }}: Kubernetes delays the restart of a
+      container that exits within 10 minutes by up to 5 minutes. Use 600 or more.
   when: schedule_loop | bool
 
-- name: Show what runs without a memory never do
+- name: Explain the limits of runs without a state directory
   ansible.builtin.debug:
     msg: >-
-      {{ __schedule_subject }}: each {{ 'pod' if schedule_loop | bool else 'Job' }} begins without a memory: max_prune counts over its own runs alone,
-      {{ 'and a pause ends with it' if schedule_loop | bool else 'and no member is ever pruned whose absence takes time, as with DNS' }};
-      schedule_memory_claim names a PersistentVolumeClaim for one
+      {{ __schedule_subject }}: each {{ 'pod' if schedule_loop | bool else 'Job' }} starts without stored state. max_prune therefore counts only its own runs,
+      {{ 'and a pause ends with the pod' if schedule_loop | bool
+         else 'and members that must first be missing for some time (as with DNS, etcd and RabbitMQ) are never pruned' }}.
+      To keep state, set schedule_memory_claim to a PersistentVolumeClaim.
   when: not schedule_memory_claim
 
 - name: Compute the objects that the inventories need

@@ -2,22 +2,22 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at the host
-  ansible.builtin.include_tasks: host/look.yml
+- name: Gather facts about the host
+  ansible.builtin.include_tasks: host/probe.yml
   vars:
-    __schedule_places: "{{ __schedule_unit_places }}"
+    __schedule_paths: "{{ __schedule_unit_paths }}"
 
 - name: Check systemd and the programs
   ansible.builtin.include_tasks: systemd/check.yml
 
-- name: Remove the job that the schedule had with cron
+- name: Remove the schedule's previous cron job
   ansible.builtin.include_tasks: cron/remove.yml
   when: __schedule_has_cron_job
 
-- name: Stop and disable the unit of the other kind
-  ansible.builtin.include_tasks: systemd/end.yml
+- name: Stop the previous unit when switching between timer and loop
+  ansible.builtin.include_tasks: systemd/stop.yml
   vars:
-    __schedule_ending: ["{{ __schedule_other_unit }}"]
+    __schedule_units_to_stop: ["{{ __schedule_other_unit }}"]
   when: >-
     (__schedule_own_units | map('basename') | sort)
     == ([schedule_name ~ '.service', schedule_name ~ '.timer'] if __schedule_loops else [schedule_name ~ '.service'])
@@ -46,23 +46,23 @@
   loop: "{{ [schedule_name ~ '.service', __schedule_unit] | unique }}"
   register: __schedule_units_written
 
-- name: Remove the timer of a loop
+- name: Remove the timer if the schedule is a loop
   ansible.builtin.file:
     path: "/etc/systemd/system/{{ schedule_name }}.timer"
     state: absent
   when: __schedule_loops
 
-# Check mode has written no unit that systemd could be asked about; that it would have says that there is a change
+# Check mode writes no unit that systemd could act on. The task that writes the units already reports the change.
 - name: Enable and start the unit
   when: not ansible_check_mode or __schedule_units_written is not changed
   vars:
-    # A timer's next run reads anew what has changed, and a loop has read it when it began
+    # A timer's next run reads the changed files anyway, but a loop read them only when it started
     __schedule_is_outdated: >-
-      {{ __schedule_units_written is changed or 'units' in __schedule_seen.outdated
+      {{ __schedule_units_written is changed or 'units' in __schedule_facts.outdated
          or __schedule_loops and (__schedule_inventories_copied is changed or __schedule_secrets_written is changed
-                              or __schedule_removed is changed or 'files' in __schedule_seen.outdated) }}
+                              or __schedule_removed is changed or 'files' in __schedule_facts.outdated) }}
   block:
-    - name: Enable the unit, which starts at the next boot
+    - name: Enable the unit without starting it
       ansible.builtin.systemd_service:
         name: "{{ __schedule_unit }}"
         enabled: true
@@ -70,7 +70,7 @@
         SYSTEMD_OFFLINE: "1"
       when: not schedule_systemd_start | bool
 
-    - name: Enable the unit, and restart it with what has changed
+    - name: Enable and restart the changed unit
       ansible.builtin.systemd_service:
         name: "{{ __schedule_unit }}"
         enabled: true
@@ -82,7 +82,7 @@
         - schedule_systemd_start | bool
         - __schedule_is_outdated
 
-    - name: Enable the unit, and start it if it does not run
+    - name: Enable and start the unchanged unit
       ansible.builtin.systemd_service:
         name: "{{ __schedule_unit }}"
         enabled: true

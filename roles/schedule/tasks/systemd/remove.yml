@@ -3,10 +3,10 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Stop and disable the units
-  ansible.builtin.include_tasks: systemd/end.yml
+  ansible.builtin.include_tasks: systemd/stop.yml
   vars:
-    # The timer first, which would start the service again
-    __schedule_ending: "{{ __schedule_own_units | map('basename') | sort(reverse=true) }}"
+    # Stop the timer first, or it would start the service again
+    __schedule_units_to_stop: "{{ __schedule_own_units | map('basename') | sort(reverse=true) }}"
 
 - name: Remove the units
   ansible.builtin.file:
@@ -15,12 +15,12 @@
   loop: "{{ __schedule_own_units }}"
   register: __schedule_units_removed
 
-- name: Reload systemd without the units
+- name: Reload systemd
   ansible.builtin.systemd_service:
     daemon_reload: true
   when:
     - __schedule_units_removed is changed
-    - __schedule_seen.runs == ['systemd']
+    - __schedule_facts.runs == ['systemd']
 
 - name: Reset the failed state of the service
   ansible.builtin.command:
@@ -29,9 +29,9 @@
   failed_when: false
   when:
     - __schedule_units_removed is changed
-    - __schedule_seen.runs == ['systemd']
+    - __schedule_facts.runs == ['systemd']
 
-- name: Remove the memory of the runs
+- name: Remove the state directory
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints a line after each message, where the result of another host may come on a busy machine."""
+"""A callback that prints a line after every message, to simulate interleaved output from another host."""
 
 from __future__ import annotations
 

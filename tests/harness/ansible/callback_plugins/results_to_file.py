@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes each task's result as a line of JSON, so that tests read results and not the screen."""
+"""A callback that writes each task's result as a line of JSON, so that tests need not parse the output."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class CallbackModule(CallbackBase):
             "action": result.task.action,
             "span": [self._began.get((result.host.name, result.task._uuid)), time.time()],
         }
-        # That of a task for many topologies is a line for each of them.
+        # A task that runs many topologies gets one line per topology.
         results = {result.host.name: own}
         if "pending" in own:
             results, line["action"] = own["topologies"], "runner"

@@ -1,8 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A callback that writes JSON to the standard output and nothing else, as that of ansible.posix does, which no package
-index has without all of Ansible."""
+"""A stdout callback that prints only JSON. It stands in for ``ansible.posix.json``, which is not packaged alone."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The inventory is read where it is used, so each of these is a run of its own.
+# Ansible reads the inventory at startup, so each check is a separate run.
 set -eux
 world=$OUTPUT_DIR/world.json
 world() { (cd "$ANSIBLE_COLLECTIONS_PATH/ansible_collections/selfheal/cluster" && python -m tests.harness.world "$@"); }
@@ -14,14 +14,14 @@ trap 'world stop "$world"' EXIT
 play discovered.yml "$@"
 SELFHEAL_CLUSTER_DISCOVER=false play topologies_only.yml "$@"
 
-# What could be discovered is kept, also while there is nobody to ask
+# The cache keeps the discovered nodes while discovery fails
 export ANSIBLE_INVENTORY_CACHE=true ANSIBLE_INVENTORY_CACHE_PLUGIN=ansible.builtin.jsonfile
 export ANSIBLE_INVENTORY_CACHE_CONNECTION=$OUTPUT_DIR/cache
 play discovered.yml "$@"
 world tell "$world" publish
 play discovered.yml "$@"
 
-# Without it a topology whose discovery fails keeps its host, and the source fails
+# Without the cache, a topology whose discovery fails keeps its host, and the error is reported
 unset ANSIBLE_INVENTORY_CACHE
 play topologies_only.yml "$@" 2>&1 | tee "$OUTPUT_DIR/failed.txt"
 grep -q NXDOMAIN "$OUTPUT_DIR/failed.txt"

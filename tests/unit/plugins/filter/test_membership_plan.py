@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filter membership_plan: what it takes for granted, and what it refuses to take."""
+"""Tests for the filter ``membership_plan``: its defaults and its input validation."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ def mesh(*names: str) -> dict[str, list[str]]:
     return {name: [other for other in names if other != name] for name in names}
 
 
-def test_a_whole_cluster_has_converged() -> None:
+def test_whole_cluster_is_converged() -> None:
     plan = membership_plan(listing("a@1", "a@2"), mesh("a@1", "a@2"), node_basename="a")
     assert (plan["connect"], plan["prune"], plan["refused"], plan["converged"]) == ([], [], [], True)
     assert plan["islands"] == [["a@1", "a@2"]]
 
 
-def test_one_discovery_alone_prunes_nobody_and_confirmed_ones_do() -> None:
+def test_prune_requires_confirmed_discoveries() -> None:
     desired, views = listing("a@1", "a@2", "a@3"), mesh("a@1", "a@2", "a@3", "a@4")
     options: dict[str, Any] = {"facts": REVERSIBLE, "node_basename": "a"}
     once = membership_plan(desired, views, **options)
@@ -40,7 +40,7 @@ def test_one_discovery_alone_prunes_nobody_and_confirmed_ones_do() -> None:
 
 
 @pytest.mark.parametrize("policy", [{}, {"absent_for": 1}])
-def test_a_source_over_dns_may_answer_with_samples_so_that_one_look_prunes_no_live_member(
+def test_single_dns_discovery_prunes_no_live_member(
     policy: dict[str, Any],
 ) -> None:
     answer = {"question": "q A", "server": "s", "asked": 1.0, "ttl": 60.0}
@@ -55,7 +55,7 @@ def test_a_source_over_dns_may_answer_with_samples_so_that_one_look_prunes_no_li
     assert {line["node"] for line in dead["prune"]} == {"a@4"}
 
 
-def test_a_node_that_the_second_witness_of_a_confirming_look_reports_is_not_pruned() -> None:
+def test_node_that_is_still_running_is_not_pruned() -> None:
     desired = {**listing("a@1", "a@2", "a@3"), "still_running": ["a@4"]}
     views = mesh("a@1", "a@2", "a@3", "a@4")
     plan = membership_plan(desired, views, facts=REVERSIBLE, node_basename="a", confirmed=True)
@@ -84,12 +84,12 @@ def test_without_a_scope_nothing_is_pruned() -> None:
     assert plan["prune"] == []
 
 
-def test_who_gave_no_answer_is_not_connected_through_itself() -> None:
+def test_unreachable_node_is_never_the_observer() -> None:
     plan = membership_plan(listing("a@1", "a@2"), {"a@1": []}, {"a@2": "refused"}, facts=REVERSIBLE, node_basename="a")
     assert all(line["observer"] == "a@1" for line in plan["connect"])
 
 
-def test_members_that_the_cluster_reports_down_are_pruned_by_one_of_it_and_blank_nodes_join() -> None:
+def test_down_member_is_pruned_once_and_only_nodes_without_data_join() -> None:
     views = {"a@1": ["a@2"], "a@2": ["a@1"], "a@4": [], "a@5": []}
     plan = membership_plan(
         listing("a@1", "a@2", "a@4", "a@5"),
@@ -127,11 +127,11 @@ def test_members_that_the_cluster_reports_down_are_pruned_by_one_of_it_and_blank
         pytest.param({"policy": {"max_prune": "few"}}, "policy.max_prune: 'few'", id="bad policy"),
         pytest.param({"facts": {"fast": True}}, "fast", id="unknown fact"),
         pytest.param({"facts": {"transitive": "perhaps"}}, "transitive", id="mistyped fact"),
-        pytest.param({"confirmed": 0}, "confirmed is 0", id="confirmed by none"),
-        pytest.param({"confirmed": "twice"}, "confirmed is 'twice'", id="confirmed no number"),
+        pytest.param({"confirmed": 0}, "discoveries, not 0", id="confirmed zero"),
+        pytest.param({"confirmed": "twice"}, "not 'twice'", id="confirmed not a number"),
     ],
 )
-def test_bad_input_is_an_error_that_says_what(arguments: dict[str, Any], expected: str) -> None:
+def test_invalid_input_is_an_error_that_names_the_problem(arguments: dict[str, Any], expected: str) -> None:
     with pytest.raises(AnsibleFilterError) as error:
         membership_plan(**{"desired": listing("a@1"), **arguments})
     assert expected in str(error.value)

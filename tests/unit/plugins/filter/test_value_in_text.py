@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A secret that stands in the clear in an inventory file."""
+"""Tests for the filter that reads a plain-text secret from an inventory file."""
 
 from __future__ import annotations
 
@@ -21,6 +21,6 @@ topologies:
 """
 
 
-def test_it_is_found_as_it_stands_there_beside_tags_of_ansible() -> None:
+def test_value_is_read_verbatim_from_a_file_with_ansible_tags() -> None:
     assert value_in_text(_TEXT, "chat", "driver_config", "cookie") == "one !vault two"
     assert value_in_text(_TEXT, "chat", "driver_config", "port") == 7

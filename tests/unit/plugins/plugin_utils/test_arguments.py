@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The edge of the action plugins: what a module's command comes to in Ansible's own process."""
+"""Tests for argument handling and secret masking when a module's command runs inside Ansible's process."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.argume
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import can_stand_in_for, result_of
 
 SECRET = "True"
-"""It reads like a value, which must not be masked for that."""
+"""The secret looks like the boolean True, which must not be masked."""
 
 
 def result(work: Any) -> dict[str, Any]:
     return result_of(Command({}, work), Request({"topology": "chat"}, False, {SECRET}))
 
 
-def test_secrets_are_masked_and_values_are_not() -> None:
+def test_secrets_are_masked_in_text_but_not_in_other_values() -> None:
     found = result(lambda request: Returned({"changed": True, "gone": None, "text": f"not {SECRET}", "count": 3}))
     assert found == {"changed": True, "gone": None, "text": "not ********", "count": 3}
 
 
-def test_only_a_short_secret_is_warned_of() -> None:
+def test_only_a_short_secret_causes_a_warning() -> None:
     spec = {
         "config": {"type": "dict", "options": {"api_key": {"no_log": True}, "query": {}}},
         "driver_config": {"type": "dict", "options": {"cookie": {"no_log": True}}},
@@ -46,19 +46,19 @@ def test_only_a_short_secret_is_warned_of() -> None:
 @pytest.mark.parametrize(
     ("config", "expected"),
     [
-        ({"cookie": b"sesame"}, "driver_config.cookie: is of type bytes, which no module can be given"),
-        ({"tls": {"ca": [b"sesame"]}}, "driver_config.tls.ca: is of type bytes, which no module can be given"),
-        (b"sesame", "driver_config: is of type bytes, which no module can be given"),
+        ({"cookie": b"sesame"}, "driver_config.cookie: is of type bytes, which cannot be passed to a module"),
+        ({"tls": {"ca": [b"sesame"]}}, "driver_config.tls.ca: is of type bytes, which cannot be passed to a module"),
+        (b"sesame", "driver_config: is of type bytes, which cannot be passed to a module"),
         ({b"sesame": 1}, "driver_config: keys must be str, int, float, bool or None, not bytes"),
     ],
 )
-def test_a_value_that_no_module_can_be_given_is_not_repeated(config: Any, expected: str) -> None:
+def test_unserializable_argument_is_reported_without_its_value(config: Any, expected: str) -> None:
     with pytest.raises(TypeError) as error:
         request_of({"topology": "chat", "driver_config": config}, {}, False)
     assert str(error.value) == expected
 
 
-def test_a_failure_has_its_result_and_its_warnings() -> None:
+def test_failed_run_keeps_its_result_and_masked_warnings() -> None:
     def work(request: Request) -> Returned:
         raise RoundError(f"nobody answered {SECRET}", {"changed": False}, [f"is it {SECRET}?"])
 
@@ -83,11 +83,11 @@ def test_secrets_are_collected_for_masking() -> None:
         ("linux", str(Path(sys.executable).with_name("python3")), True),
         ("linux", "/usr/bin/env", False),
         ("linux", "auto_silent", False),
-        # There a forked process that asks for a proxy is killed.
+        # macOS kills a forked process that looks up the system's proxy.
         ("darwin", sys.executable, False),
     ],
 )
-def test_this_python_by_any_of_its_names_does_the_work_itself(
+def test_runner_is_used_only_with_the_controllers_own_python(
     monkeypatch: pytest.MonkeyPatch, platform: str, interpreter: str, expected: bool
 ) -> None:
     monkeypatch.setattr(sys, "platform", platform)
@@ -98,7 +98,7 @@ def test_this_python_by_any_of_its_names_does_the_work_itself(
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
-    """A folder with a link to this environment, and with another one of the same program. Only this one is on PATH."""
+    """Return a directory with a symlink to this virtualenv, and a second environment that is not on PATH."""
     here = Path(sys.executable).parent
     (tmp_path / "this").symlink_to(here.parent)
     (tmp_path / "other").mkdir()
@@ -118,14 +118,16 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
         ("python3", True),
         ("{folder}/other/python3", False),
         ("{folder}/this/bin/none", False),
-        # Ansible looks for it beside the playbook
+        # Ansible resolves a relative path from the playbook's directory
         ("this/bin/python3", False),
     ],
 )
-def test_the_environment_counts_and_not_how_it_is_spelt(folder: Path, interpreter: str, expected: bool) -> None:
+def test_interpreter_is_compared_by_environment_not_by_path_spelling(
+    folder: Path, interpreter: str, expected: bool
+) -> None:
     assert can_stand_in_for(interpreter.format(folder=folder)) is expected
 
 
-def test_another_environment_on_path_is_another(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_other_environment_on_path_does_not_use_the_runner(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(folder / "other"), prepend=os.pathsep)
     assert not can_stand_in_for("python3")

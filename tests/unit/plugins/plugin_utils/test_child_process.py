@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What another process hands over, however it ends."""
+"""Tests for the child process that sends results to its parent."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ import signal
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.child_process import ChildProcess, Send
 
-pytestmark = pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")  # the test's own process is
+pytestmark = pytest.mark.filterwarnings("ignore:.*multi-threaded:DeprecationWarning")  # pytest itself has threads
 
 
-def test_what_was_handed_over_before_the_end_is_there() -> None:
+def test_results_sent_before_a_kill_are_kept() -> None:
     def work(send: Send) -> None:
         send("chat", {"verdict": "whole"})
         os.kill(os.getpid(), signal.SIGKILL)
@@ -24,7 +24,7 @@ def test_what_was_handed_over_before_the_end_is_there() -> None:
     assert runs.killed_by == "SIGKILL"
 
 
-def test_a_signal_is_for_the_runs() -> None:
+def test_signal_to_the_parent_is_forwarded_to_the_child() -> None:
     def work(send: Send) -> None:
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
         send("chat", {})
@@ -40,16 +40,16 @@ def test_a_signal_is_for_the_runs() -> None:
     assert signal.getsignal(signal.SIGTERM) is before
 
 
-def test_more_than_a_pipe_holds_keeps_nobody_waiting() -> None:
+def test_full_pipe_does_not_block_the_exit() -> None:
     def work(send: Send) -> None:
         send("chat", {"members": ["app@127.0.0.1"] * 100_000})
 
     with ChildProcess(work) as runs:
-        pass  # nobody reads
+        pass  # the results are never read
     assert runs.killed_by is None
 
 
-def test_what_is_wrong_here_ends_the_runs_too() -> None:
+def test_error_in_the_parent_terminates_the_child() -> None:
     def work(_send: Send) -> None:
         signal.pause()
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a person reads of a loop's events, and what a terminal must not."""
+"""Tests for following an events file and formatting its events for the terminal."""
 
 from __future__ import annotations
 
@@ -28,21 +28,21 @@ def line(**changes):
     return json.dumps({**EVENT, **changes}).encode()
 
 
-def test_an_event_is_a_line() -> None:
+def test_event_is_formatted_as_one_line() -> None:
     assert shown(line()) == "chat 14:03:07 joined app@10.0.0.3: the node is now in the largest island"
     assert shown(line(event="recovered", node=None)) == "chat 14:03:07 recovered: the node is now in the largest island"
 
 
-def test_nothing_in_it_is_a_command_for_a_terminal() -> None:
+def test_control_characters_in_an_event_are_replaced() -> None:
     assert shown(line(reason="\x1b[2J\rgone\n\u202e")) == "chat 14:03:07 joined app@10.0.0.3: ?[2J?gone??"
 
 
 @pytest.mark.parametrize("other", [b"", b"{", b"[]", b"{}", line(time=7), line(event=None)[:-3], b"[" * 100_000])
-def test_what_is_no_event_is_passed_over(other) -> None:
+def test_line_that_is_not_an_event_is_skipped(other) -> None:
     assert shown(other) is None
 
 
-def test_what_is_appended_is_shown_once_and_in_whole_lines(tmp_path: Path) -> None:
+def test_appended_events_are_shown_once_and_only_when_complete(tmp_path: Path) -> None:
     reason = "x" * 30_000  # so that it takes more than one read
     file = tmp_path / "events"
     file.write_bytes(line(node="before") + b"\n")
@@ -57,7 +57,7 @@ def test_what_is_appended_is_shown_once_and_in_whole_lines(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("rotate", ["away", "in place"])
-def test_a_file_that_is_rotated_is_followed(tmp_path: Path, rotate) -> None:
+def test_rotated_file_is_followed(tmp_path: Path, rotate) -> None:
     file = tmp_path / "events"
     lines: list[str] = []
 
@@ -78,7 +78,7 @@ def test_a_file_that_is_rotated_is_followed(tmp_path: Path, rotate) -> None:
 
 
 @pytest.mark.timeout(60)
-def test_a_pipe_is_not_waited_for(tmp_path: Path) -> None:
+def test_fifo_does_not_block_the_tailer(tmp_path: Path) -> None:
     pipe = tmp_path / "pipe"
     with EventTailer(pipe, pytest.fail):
         os.mkfifo(pipe)

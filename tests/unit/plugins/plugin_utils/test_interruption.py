@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which signals are for the runs, and which for Ansible."""
+"""Tests for which signals stop the runs and which reach Ansible's own handler."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.interr
 
 
 @pytest.fixture
-def ansibles(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
-    """The signals that Ansible's own handler got."""
+def ansible_signals(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
+    """Install our handler, and yield the list of signals that reach Ansible's handler."""
     got: list[int] = []
     both = (signal.SIGINT, signal.SIGTERM)
     before = {number: signal.signal(number, lambda number, _frame: got.append(number)) for number in both}
@@ -36,16 +36,16 @@ def ansibles(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[int]]:
             signal.signal(number, handler)
 
 
-def test_without_a_run_each_signal_is_ansibles(ansibles: list[int]) -> None:
+def test_signal_without_an_active_run_reaches_ansible(ansible_signals: list[int]) -> None:
     with _active_run(lambda: None):
         pass
     os.kill(os.getpid(), signal.SIGINT)
-    assert (ansibles, is_interrupted()) == ([signal.SIGINT], False)
+    assert (ansible_signals, is_interrupted()) == ([signal.SIGINT], False)
 
 
-def test_the_first_signal_ends_the_runs_and_the_second_is_ansibles(ansibles: list[int]) -> None:
+def test_first_signal_stops_the_runs_and_second_reaches_ansible(ansible_signals: list[int]) -> None:
     with _active_run(lambda: None):
         os.kill(os.getpid(), signal.SIGINT)
-        assert (ansibles, is_interrupted()) == ([], True)
+        assert (ansible_signals, is_interrupted()) == ([], True)
         os.kill(os.getpid(), signal.SIGTERM)
-        assert ansibles == [signal.SIGTERM]
+        assert ansible_signals == [signal.SIGTERM]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with a topology is said when its file is read, as far as no template hides it."""
+"""Tests for the validation of a topology's literal options when its inventory file is read."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source
 STATIC = {"strategy": "static", "config": {"nodes": []}}
 TASKS = dict.fromkeys(("list_nodes_tasks", "connect_tasks", "disconnect_tasks"), "x.yml")
 TEMPLATE = "{{ somewhere }}"
-OWN = ["lists", "delete", []]
+CUSTOM_CALL = ["lists", "delete", []]
 
 
 @pytest.mark.parametrize(
@@ -34,7 +34,7 @@ OWN = ["lists", "delete", []]
         ({**STATIC, "driver_config": b"cookie"}, "driver_config: is of type bytes, not a dictionary of options"),
         ({"stratgy": "static"}, "; did you mean strategy?"),
         ({"strategy": "statik"}, "strategy: 'statik' is unknown"),
-        # Of the chosen strategy and driver alone, not of all of them
+        # Only the options of the chosen strategy and driver are valid
         (
             {"strategy": "static", "config": {"nodez": TEMPLATE}},
             "config.nodez: is not an option of 'static' (its options: nodes, verbatim); did you mean config.nodes?",
@@ -44,23 +44,26 @@ OWN = ["lists", "delete", []]
         ({**STATIC, "driver": "exec", "driver_config": {"cookie": "x"}}, "cookie: is not an option of 'exec'"),
         ({**STATIC, "driver": "erlan"}, "driver: 'erlan' is unknown"),
         ({"strategy": TEMPLATE, "config": {"nodez": []}}, "config.nodez: is not an option; did you mean config.nodes?"),
-        # What the driver does not take
+        # Options that the driver does not support
         ({**STATIC, "driver": "exec", "policy": {"fence": "yes"}}, "policy.fence: is not supported by driver 'exec'"),
-        ({**STATIC, "disconnect": OWN, "policy": {"fence": True}}, "policy.fence: cannot be combined with disconnect"),
-        ({**STATIC, "driver_config": {"preset": "ejabberd"}, "connect": OWN}, "connect: cannot be combined with"),
-        ({**STATIC, "driver_config": {"preset": "ejabberd", "mesh_only": "yes"}}, "mesh_only: cannot be combined with"),
-        ({**STATIC, "driver": "ejabberd", "connect": OWN}, "connect: is not supported by driver 'ejabberd'"),
-        ({**STATIC, **TASKS, "connect": [TEMPLATE]}, "connect: is not supported by tasks in the place of a driver"),
         (
-            {**STATIC, **TASKS, "policy": {"fence": True}},
-            "policy.fence: is not supported by tasks in the place of a driver",
+            {**STATIC, "disconnect": CUSTOM_CALL, "policy": {"fence": True}},
+            "policy.fence: cannot be combined with disconnect",
         ),
+        (
+            {**STATIC, "driver_config": {"preset": "ejabberd"}, "connect": CUSTOM_CALL},
+            "connect: cannot be combined with",
+        ),
+        ({**STATIC, "driver_config": {"preset": "ejabberd", "mesh_only": "yes"}}, "mesh_only: cannot be combined with"),
+        ({**STATIC, "driver": "ejabberd", "connect": CUSTOM_CALL}, "connect: is not supported by driver 'ejabberd'"),
+        ({**STATIC, **TASKS, "connect": [TEMPLATE]}, "connect: is not supported by task files"),
+        ({**STATIC, **TASKS, "policy": {"fence": True}}, "policy.fence: is not supported by task files"),
         ({**STATIC, "fail_on": ["spilt"]}, "fail_on: 'spilt' is not one of discovery_failed, "),
         ({**STATIC, "fail_on": [TEMPLATE, "spilt"]}, "; did you mean split?"),
         ({**STATIC, "watch": "maybe"}, "watch: 'maybe' is not 'auto', true or false"),
     ],
 )
-def test_what_no_topology_takes_is_an_error(options: dict[str, Any], expected: str) -> None:
+def test_invalid_topology_option_is_an_error(options: dict[str, Any], expected: str) -> None:
     with pytest.raises(PluginError) as error:
         check_keys("chat", options)
     assert str(error.value).startswith("topology 'chat': ")
@@ -76,7 +79,7 @@ def test_what_no_topology_takes_is_an_error(options: dict[str, Any], expected: s
         {**STATIC, "driver": "exec", "policy": {"fence": "no"}},
         {**STATIC, "driver": None, "config": {"nodes": [], "query": None}, "connect": None},
         {"strategy": TEMPLATE, "config": {"query": "x"}, "watch": True},
-        {**STATIC, "driver_config": {"preset": TEMPLATE}, "connect": OWN},
+        {**STATIC, "driver_config": {"preset": TEMPLATE}, "connect": CUSTOM_CALL},
         {**STATIC, "driver_config": TEMPLATE},
         {**STATIC, "driver_config": {"preset": "ejabberd", "mesh_only": "no"}},
         {**STATIC, "connect": TEMPLATE, "policy": {"fence": True}},
@@ -84,10 +87,10 @@ def test_what_no_topology_takes_is_an_error(options: dict[str, Any], expected: s
         {**STATIC, **TASKS, "facts": {"transitive": True}},
     ],
 )
-def test_what_may_be_right_is_left_to_the_run(options: dict[str, Any]) -> None:
+def test_valid_or_templated_options_are_accepted(options: dict[str, Any]) -> None:
     check_keys("chat", options)
 
 
-def test_a_misspelt_key_of_the_file_is_told_with_the_nearest() -> None:
+def test_misspelt_top_level_key_gets_a_suggestion() -> None:
     with pytest.raises(PluginError, match=r"topologys: is not an option; did you mean topologies\?"):
         check_top_level({"topologys": {}}, ["plugin", "topologies", "discover"])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where in its file a mistake is."""
+"""Tests for the file name and line number in inventory errors."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ topologies:
         (None, "", ""),
     ],
 )
-def test_the_line_is_that_of_the_last_key_that_is_there(
+def test_error_points_to_the_deepest_key_that_exists(
     tmp_path: Path, topology: str | None, option: str, line: str
 ) -> None:
     file = tmp_path / "app.cluster.yml"
@@ -41,6 +41,6 @@ def test_the_line_is_that_of_the_last_key_that_is_there(
     assert InventoryProblems(str(file)).text(PluginError("odd", option), topology) == f"odd ({file}{line})"
 
 
-def test_a_file_that_cannot_be_read_has_no_lines_and_one_that_is_named_is_not_named_again() -> None:
+def test_unreadable_file_gives_no_line_and_file_name_is_not_repeated() -> None:
     assert InventoryProblems("/none").text(PluginError("odd", "plugin")) == "odd (/none)"
     assert InventoryProblems("/none").text(PluginError("/none and /other")) == "/none and /other"

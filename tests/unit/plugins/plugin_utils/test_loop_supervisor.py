@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Loops that fail while others go on."""
+"""Tests for restarting a failed loop while other loops continue."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def result_of_loop(command, request, is_interrupted):
 
 
 class _Clock:
-    """In the place of the module ``time``. ``late``: the seconds by which each sleep is too long."""
+    """A fake ``time`` module. Each sleep takes ``late`` seconds longer than requested."""
 
     now = late = 0.0
 
@@ -60,7 +60,7 @@ def _failing(results: Iterator[dict[str, Any]], seen: list[Any]) -> Command:
     return Command(COMMAND.spec, run)
 
 
-def test_it_begins_again_and_keeps_what_was_done(tmp_path: Path) -> None:
+def test_restarted_loop_keeps_the_changes_of_the_failed_attempt(tmp_path: Path) -> None:
     seen: list[Any] = []
     joined, left = {"event": "joined", "node": "a"}, {"event": "left", "node": "b"}
     results = iter(
@@ -76,11 +76,11 @@ def test_it_begins_again_and_keeps_what_was_done(tmp_path: Path) -> None:
     assert (result["events"], result["connected"]) == ([joined, left], ["a"])
     assert [params["memory_settle"] for params in seen] == [True, False]
     assert seen[1]["duration"] < seen[0]["duration"] <= 60
-    assert "no kubeconfig; it is tried again" in (tmp_path / "events").read_text()
+    assert "no kubeconfig; retrying" in (tmp_path / "events").read_text()
 
 
 @pytest.mark.parametrize("late", [0, 3], ids=["no time for another try", "the last try is late"])
-def test_it_is_told_once_until_its_time_is_over(tmp_path: Path, clock: _Clock, late: float) -> None:
+def test_repeated_failure_is_reported_once_and_again_at_the_end(tmp_path: Path, clock: _Clock, late: float) -> None:
     clock.late = late
     seen: list[Any] = []
     failures = ({"msg": "no cookie"} for _try in iter(int, 1))
@@ -89,10 +89,10 @@ def test_it_is_told_once_until_its_time_is_over(tmp_path: Path, clock: _Clock, l
     assert 9 <= clock.now < 11
     assert min(params["duration"] for params in seen) > 0
     first, last = (tmp_path / "events").read_text().splitlines()
-    assert "it is tried again" in first
-    assert "it failed: no cookie" in last
+    assert "retrying" in first
+    assert "failed: no cookie" in last
 
 
-def test_a_file_of_events_that_is_gone_takes_no_result_along(tmp_path: Path) -> None:
+def test_missing_events_file_does_not_lose_the_result(tmp_path: Path) -> None:
     request = _request(tmp_path / "gone" / "events", duration=0.2)
     assert result_of_loop(_failing(iter([{"msg": "no cookie"}] * 99), []), request, lambda: False)["failed"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The events that discoveries give."""
+"""Tests for the events that the event source derives from successive discoveries."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.membership_changes import (
-    LISTS_NOBODY,
+    EMPTY_SOURCE_MESSAGE,
     MembershipDiff,
 )
 
@@ -24,17 +24,17 @@ def _complete(*names: str) -> Discovery:
     return Discovery.complete(_nodes(*names))
 
 
-def _told(name: str, **more: Any) -> dict[str, Any]:
+def _event_node(name: str, **more: Any) -> dict[str, Any]:
     return {"name": name, "address": name.partition("@")[2], "state": "ready", **more}
 
 
-def _begun(*names: str, authoritative: bool = True) -> MembershipDiff:
+def _diff_after(*names: str, authoritative: bool = True) -> MembershipDiff:
     diff = MembershipDiff("chat", authoritative)
     diff.update(_complete(*names))
     return diff
 
 
-def test_the_first_discovery_tells_the_whole_list_since_nobody_knows_what_was_before() -> None:
+def test_first_discovery_emits_started_with_all_nodes() -> None:
     event = MembershipDiff("chat", True).update(_complete("b@h2", "a@h1"))
     assert event == {
         "topology": "chat",
@@ -46,38 +46,38 @@ def test_the_first_discovery_tells_the_whole_list_since_nobody_knows_what_was_be
     }
 
 
-def test_what_is_as_it_was_is_no_event() -> None:
-    assert _begun("a@h1").update(_complete("a@h1")) is None
+def test_unchanged_discovery_emits_no_event() -> None:
+    assert _diff_after("a@h1").update(_complete("a@h1")) is None
 
 
-def test_who_joined_and_who_left_are_told_together_with_the_full_list() -> None:
-    event = _begun("a@h1", "b@h2").update(_complete("b@h2", "c@h3", "d@h4"))
+def test_one_event_has_joined_left_and_desired_nodes() -> None:
+    event = _diff_after("a@h1", "b@h2").update(_complete("b@h2", "c@h3", "d@h4"))
     assert event == {
         "topology": "chat",
         "event": "changed",
         "status": "complete",
         "reasons": [],
         "desired": ["b@h2", "c@h3", "d@h4"],
-        "joined": [_told("c@h3"), _told("d@h4")],
-        "left": [_told("a@h1")],
+        "joined": [_event_node("c@h3"), _event_node("d@h4")],
+        "left": [_event_node("a@h1")],
         "meta": HOSTS,
     }
 
 
-def test_another_state_and_another_address_are_told() -> None:
+def test_changed_state_or_address_is_reported_as_updated() -> None:
     diff = MembershipDiff("chat", True)
     diff.update(Discovery.complete([*_nodes("a@h1", state="not_ready"), *_nodes("b@h2", "c@h3")]))
     event = diff.update(Discovery.complete([*_nodes("a@h1"), Node("b@h2", "h9"), *_nodes("c@h3")]))
     assert event is not None
     assert event["updated"] == [
-        _told("a@h1", previous_state="not_ready"),
-        {**_told("b@h2", previous_state="ready"), "address": "h9"},
+        _event_node("a@h1", previous_state="not_ready"),
+        {**_event_node("b@h2", previous_state="ready"), "address": "h9"},
     ]
     assert not {"joined", "left"} & set(event)
 
 
-def test_a_failed_discovery_is_told_once_and_takes_nobody_away() -> None:
-    diff = _begun("a@h1", "b@h2")
+def test_failed_discovery_is_reported_once_and_removes_no_node() -> None:
+    diff = _diff_after("a@h1", "b@h2")
     event = diff.update(Discovery.failed(["no answer"]))
     assert event == {
         "topology": "chat",
@@ -90,21 +90,21 @@ def test_a_failed_discovery_is_told_once_and_takes_nobody_away() -> None:
     assert diff.unchanged() is None
 
 
-def test_what_happened_during_an_outage_is_told_at_its_end() -> None:
-    diff = _begun("a@h1", "b@h2")
+def test_changes_during_an_outage_are_reported_on_recovery() -> None:
+    diff = _diff_after("a@h1", "b@h2")
     diff.update(Discovery.failed(["no answer"]))
     event = diff.update(_complete("b@h2", "c@h3"))
     assert event is not None
     assert (event["event"], event["joined"], event["left"]) == (
         "discovery_recovered",
-        [_told("c@h3")],
-        [_told("a@h1")],
+        [_event_node("c@h3")],
+        [_event_node("a@h1")],
     )
     assert diff.update(_complete("b@h2", "c@h3")) is None
 
 
-def test_the_end_of_an_outage_is_told_also_if_nothing_happened() -> None:
-    diff = _begun("a@h1")
+def test_recovery_is_reported_even_without_changes() -> None:
+    diff = _diff_after("a@h1")
     diff.update(Discovery.failed(["no answer"]))
     event = diff.update(_complete("a@h1"))
     assert event is not None
@@ -112,7 +112,7 @@ def test_the_end_of_an_outage_is_told_also_if_nothing_happened() -> None:
     assert not {"joined", "left", "updated"} & set(event)
 
 
-def test_a_start_that_fails_starts_when_the_source_can_be_read() -> None:
+def test_started_is_delayed_until_the_source_is_readable() -> None:
     diff = MembershipDiff("chat", True)
     failed = diff.update(Discovery.failed(["no answer"]))
     started = diff.update(_complete("a@h1"))
@@ -121,46 +121,46 @@ def test_a_start_that_fails_starts_when_the_source_can_be_read() -> None:
     assert (failed["event"], started["event"], started["desired"]) == ("discovery_failed", "started", ["a@h1"])
 
 
-def test_a_partial_discovery_tells_who_joined_and_of_nobody_that_he_left() -> None:
-    diff = _begun("a@h1", "b@h2")
+def test_partial_discovery_reports_joins_but_no_leaves() -> None:
+    diff = _diff_after("a@h1", "b@h2")
     event = diff.update(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"]))
     assert event is not None
     assert "left" not in event
-    assert (event["joined"], event["desired"]) == ([_told("c@h3")], ["a@h1", "b@h2", "c@h3"])
+    assert (event["joined"], event["desired"]) == ([_event_node("c@h3")], ["a@h1", "b@h2", "c@h3"])
     assert (event["status"], event["reasons"]) == ("partial", ["namespace 'x': 403"])
     assert diff.update(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"])) is None
 
 
-def test_who_left_during_partial_discoveries_is_told_by_the_next_complete_one() -> None:
-    diff = _begun("a@h1", "b@h2")
+def test_next_complete_discovery_reports_leaves_missed_by_partial_ones() -> None:
+    diff = _diff_after("a@h1", "b@h2")
     diff.update(Discovery.partial(_nodes("c@h3"), ["half"]))
     event = diff.update(_complete("b@h2"))
     assert event is not None
-    assert event["left"] == [_told("a@h1"), _told("c@h3")]
+    assert event["left"] == [_event_node("a@h1"), _event_node("c@h3")]
 
 
-def test_a_source_that_cannot_list_everyone_tells_of_nobody_that_he_left() -> None:
-    diff = _begun("a@h1", "b@h2", authoritative=False)
+def test_non_authoritative_source_reports_no_leaves() -> None:
+    diff = _diff_after("a@h1", "b@h2", authoritative=False)
     assert diff.update(_complete("a@h1")) is None
 
 
-def test_who_was_not_heard_for_a_while_joins_again() -> None:
-    diff = _begun("a@h1", "b@h2", authoritative=False)
+def test_node_that_reappears_in_a_non_authoritative_source_joins_again() -> None:
+    diff = _diff_after("a@h1", "b@h2", authoritative=False)
     diff.update(_complete("a@h1"))
     event = diff.update(_complete("a@h1", "b@h2"))
     assert event is not None
-    assert event["joined"] == [_told("b@h2")]
+    assert event["joined"] == [_event_node("b@h2")]
 
 
-def test_a_list_that_is_suddenly_empty_is_told_and_takes_nobody_away() -> None:
-    """E9: a rule heals from what an event says, and no policy asks twice for it."""
-    diff = _begun("a@h1", "b@h2")
+def test_suddenly_empty_source_is_reported_and_removes_no_node() -> None:
+    """Rulebooks act on events without confirmation, so an empty list must not look as if all nodes had left."""
+    diff = _diff_after("a@h1", "b@h2")
     event = diff.update(_complete())
     assert event == {
         "topology": "chat",
         "event": "changed",
         "status": "complete",
-        "reasons": [LISTS_NOBODY],
+        "reasons": [EMPTY_SOURCE_MESSAGE],
         "empty": True,
         "desired": ["a@h1", "b@h2"],
         "meta": HOSTS,
@@ -171,17 +171,17 @@ def test_a_list_that_is_suddenly_empty_is_told_and_takes_nobody_away() -> None:
     assert (again["event"], again["empty"], again["desired"]) == ("unchanged", True, ["a@h1", "b@h2"])
 
 
-def test_who_left_with_an_empty_list_is_told_by_the_next_that_lists_somebody() -> None:
-    diff = _begun("a@h1", "b@h2")
+def test_leaves_are_reported_when_an_empty_source_lists_nodes_again() -> None:
+    diff = _diff_after("a@h1", "b@h2")
     diff.update(_complete())
     event = diff.update(_complete("b@h2", "c@h3"))
     assert event is not None
-    assert (event["joined"], event["left"]) == ([_told("c@h3")], [_told("a@h1")])
+    assert (event["joined"], event["left"]) == ([_event_node("c@h3")], [_event_node("a@h1")])
     assert "empty" not in event
 
 
-def test_the_end_of_an_empty_list_is_told_also_if_nothing_happened() -> None:
-    diff = _begun("a@h1")
+def test_end_of_an_empty_source_is_reported_even_without_changes() -> None:
+    diff = _diff_after("a@h1")
     diff.update(_complete())
     event = diff.update(_complete("a@h1"))
     assert event is not None
@@ -189,8 +189,8 @@ def test_the_end_of_an_empty_list_is_told_also_if_nothing_happened() -> None:
     assert not {"joined", "left", "updated", "empty"} & set(event)
 
 
-def test_a_list_that_is_empty_after_an_outage_takes_nobody_away_either() -> None:
-    diff = _begun("a@h1")
+def test_empty_source_after_an_outage_removes_no_node() -> None:
+    diff = _diff_after("a@h1")
     diff.update(Discovery.failed(["no answer"]))
     event = diff.update(_complete())
     assert event is not None
@@ -198,31 +198,31 @@ def test_a_list_that_is_empty_after_an_outage_takes_nobody_away_either() -> None
     assert "left" not in event
 
 
-def test_a_start_with_an_empty_list_says_so() -> None:
+def test_started_event_marks_an_empty_source() -> None:
     diff = MembershipDiff("chat", True)
     event = diff.update(_complete())
     assert event is not None
     assert (event["event"], event["empty"], event["desired"]) == ("started", True, [])
     joined = diff.update(_complete("a@h1"))
     assert joined is not None
-    assert joined["joined"] == [_told("a@h1")]
+    assert joined["joined"] == [_event_node("a@h1")]
 
 
-def test_a_source_that_cannot_list_everyone_is_never_empty() -> None:
-    assert _begun("a@h1", authoritative=False).update(_complete()) is None
+def test_non_authoritative_source_is_never_reported_as_empty() -> None:
+    assert _diff_after("a@h1", authoritative=False).update(_complete()) is None
 
 
-def test_again_tells_what_is_still_so() -> None:
-    event = _begun("a@h1").unchanged()
+def test_unchanged_event_repeats_the_known_nodes() -> None:
+    event = _diff_after("a@h1").unchanged()
     assert event is not None
     assert (event["event"], event["desired"]) == ("unchanged", ["a@h1"])
 
 
-def test_again_has_nothing_to_tell_before_the_first_discovery() -> None:
+def test_no_unchanged_event_before_the_first_discovery() -> None:
     assert MembershipDiff("chat", True).unchanged() is None
 
 
-def test_nothing_from_outside_can_be_a_template() -> None:
+def test_events_contain_no_templates_from_the_source() -> None:
     diff = MembershipDiff("chat", True)
     diff.update(_complete())
     attributes = {"label": "{{ 1 + 1 }}"}

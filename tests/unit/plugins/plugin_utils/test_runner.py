@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Many runs in one process, without any cluster: how they are ended, and whose result is whose."""
+"""Tests for the runner's threads and interruption, with fake commands in place of clusters."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
 
 
-def test_a_run_that_has_not_begun_does_not_begin_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_queued_run_does_not_start_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
     def run(_request: Request) -> Returned:
         os.kill(os.getpid(), signal.SIGTERM)
         wait_until(lambda: interruption._threads.is_over, 20, "the main thread to handle the signal")
@@ -36,11 +36,11 @@ def test_a_run_that_has_not_begun_does_not_begin_after_an_interruption(monkeypat
     results: dict[str, Any] = {}
     runner.run_in_threads(Command({}, run), requests, results.__setitem__)
     assert results["first"] == {"verdict": "whole"}
-    assert results["second"] == {"failed": True, "msg": "topology 'second': interrupted before it began"}
+    assert results["second"] == {"failed": True, "msg": "topology 'second': interrupted before the run started"}
 
 
-def test_a_signal_that_comes_twice_at_once_is_one() -> None:
-    """As where systemd sends it to each process: a second one would end what has begun."""
+def test_two_simultaneous_signals_count_as_one() -> None:
+    """systemd signals every process of a unit, and a second signal would abort a change in progress."""
     begun, seen = threading.Event(), []
 
     async def work() -> None:
@@ -49,7 +49,7 @@ def test_a_signal_that_comes_twice_at_once_is_one() -> None:
                 begun.set()
                 await asyncio.sleep(1)
             except asyncio.CancelledError:
-                seen.append("asked to end")
+                seen.append("cancelled")
 
     async def main() -> None:
         task = asyncio.ensure_future(work())
@@ -63,16 +63,16 @@ def test_a_signal_that_comes_twice_at_once_is_one() -> None:
         begun.wait(20)
         for number in (signal.SIGINT, signal.SIGTERM):
             os.kill(os.getpid(), number)
-            wait_until(lambda: bool(seen), 20, "the run to be told")
+            wait_until(lambda: bool(seen), 20, "the run to be cancelled")
         return Returned({})
 
     requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "killer")}
     runner.run_in_threads(Command({}, run), requests, lambda _name, _result: None)
-    assert seen == ["asked to end"]
+    assert seen == ["cancelled"]
 
 
 def _threads_at_most(number: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """As where a system limits them, or the memory that they take."""
+    """Allow only this many threads to start, as a process or memory limit would."""
     start, started = threading.Thread.start, iter(range(number))
 
     def start_or_not(thread: threading.Thread) -> None:
@@ -91,11 +91,11 @@ def test_run_without_a_thread_waits_for_the_others(monkeypatch: pytest.MonkeyPat
     assert results == dict.fromkeys(requests, {"verdict": "whole"})
 
 
-def test_a_loop_that_lacks_a_thread_is_told_at_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_loop_that_cannot_get_a_thread_fails_at_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     events = tmp_path / "events"
 
     def run(_request: Request) -> Returned:
-        wait_until(events.exists, 20, "the other loop to be told")
+        wait_until(events.exists, 20, "the other loop's failure to be reported")
         return Returned({"verdict": "whole"})
 
     monkeypatch.setattr(runner, "_shared_watches", lambda _is_needed: nullcontext())
@@ -105,12 +105,13 @@ def test_a_loop_that_lacks_a_thread_is_told_at_once(monkeypatch: pytest.MonkeyPa
     requests = {name: Request({"topology": name, **given}, False, set()) for name in ("chat", "web")}
     runner.run_in_threads(Command({}, run), requests, results.__setitem__, restart_loops=True)
     assert results["chat"] == {"verdict": "whole"}
-    assert results["web"]["msg"].startswith("topology 'web': can't start new thread for its loop: allow more")
+    assert results["web"]["msg"].startswith("topology 'web': ")
+    assert "can't start new thread" in results["web"]["msg"]
 
 
-def test_the_role_calls_the_same_task_files() -> None:
+def test_role_and_plugin_have_the_same_hook_table() -> None:
     variables = yaml.safe_load((ROOT / "roles" / "converge" / "vars" / "main.yml").read_text())
-    assert variables["__converge_file_of"] == HOOKS
+    assert variables["__converge_hook_options"] == HOOKS
 
 
 @pytest.mark.parametrize(

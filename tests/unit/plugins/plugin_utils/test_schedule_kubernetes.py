@@ -47,7 +47,7 @@ def documented(name: str) -> list[dict[str, Any]]:
     return rules
 
 
-def test_the_rights_are_those_that_are_documented() -> None:
+def test_rbac_rules_match_the_guide() -> None:
     found = roles(kubernetes({"namespace": "prod"}, driver_config={"transport": "port_forward"}))
     expected = [rule for name in ("discovery", "witness", "reach") for rule in documented(f"selfheal-{name}")]
 
@@ -68,14 +68,14 @@ def test_the_rights_are_those_that_are_documented() -> None:
     [("endpoint_slices", "discovery.k8s.io", "endpointslices"), ("endpoints", "", "endpoints"), ("pods", "", "pods")],
 )
 def test_each_lookup_needs_its_own_resource(lookup: str, group: str, resource: str) -> None:
-    """K13: the Services and their pods as well, which tell who runs without being listed."""
+    """Services and pods are listed too, to find members that still run although no endpoint lists them."""
     rule = {"apiGroups": [group], "resources": [resource], "verbs": ["list"]}
     found = roles(kubernetes({"lookup": lookup}))["ops"]
     assert rule in found
     assert [one for one in found if one != rule] == ([] if lookup == "pods" else [PODS, SERVICES])
 
 
-def test_the_rights_of_all_topologies_in_a_namespace_are_one_role() -> None:
+def test_topologies_in_one_namespace_share_one_role() -> None:
     found = roles(
         kubernetes({"namespaces": ["b", "a", "b"]}),
         kubernetes({"namespace": "a", "lookup": "pods"}, driver_config={"transport": "port_forward"}),
@@ -92,7 +92,7 @@ def test_the_rights_of_all_topologies_in_a_namespace_are_one_role() -> None:
 
 
 @pytest.mark.parametrize("config", [{"host": "https://10.0.0.1"}, {"kubeconfig": TEMPLATE}, {"context": "other"}])
-def test_who_has_credentials_of_its_own_needs_no_role(config: dict[str, Any]) -> None:
+def test_topology_with_its_own_credentials_needs_no_role(config: dict[str, Any]) -> None:
     assert roles(kubernetes({"namespace": TEMPLATE, **config}), {"strategy": "dns", "config": {"query": "x"}}) == {}
 
 
@@ -108,7 +108,9 @@ def test_who_has_credentials_of_its_own_needs_no_role(config: dict[str, Any]) ->
         (kubernetes(watch=True), False, "true", ["list"]),
     ],
 )
-def test_only_who_watches_may_watch(topology: dict[str, Any], loops: bool, watch: str, expected: list[str]) -> None:
+def test_watch_permission_is_granted_only_to_loops_that_watch(
+    topology: dict[str, Any], loops: bool, watch: str, expected: list[str]
+) -> None:
     (rule,) = [one for one in roles(topology, loops=loops, watch=watch)["ops"] if one["apiGroups"] != [""]]
     assert rule["verbs"] == expected
 
@@ -126,7 +128,7 @@ def test_only_who_watches_may_watch(topology: dict[str, Any], loops: bool, watch
         (kubernetes({}, driver_config={"transport": TEMPLATE}), "driver_config.transport"),
     ],
 )
-def test_what_a_template_decides_has_to_be_said(topology: dict[str, Any], option: str) -> None:
+def test_templated_option_requires_explicit_rbac_rules(topology: dict[str, Any], option: str) -> None:
     with pytest.raises(PluginError, match=rf"app.cluster.yml: topology 't0': {option}: .*schedule_kubernetes_roles"):
         roles(topology)
 
@@ -134,14 +136,14 @@ def test_what_a_template_decides_has_to_be_said(topology: dict[str, Any], option
 @pytest.mark.parametrize(
     ("config", "problem"),
     [
-        ({"namespace": "No_Name"}, "config.namespace: 'No_Name' is not a name"),
-        ({"namespaces": [1]}, "config.namespaces: 1 is not a name"),
-        ({"namespaces": {"a": 1}}, "config.namespaces: .* is not a name"),
+        ({"namespace": "No_Name"}, "config.namespace: 'No_Name' is not a valid namespace"),
+        ({"namespaces": [1]}, "config.namespaces: 1 is not a valid namespace"),
+        ({"namespaces": {"a": 1}}, "config.namespaces: .* is not a valid namespace"),
         ({"lookup": "services"}, "config.lookup: 'services' is not one of"),
         ("text", "config: is a str"),
     ],
 )
-def test_what_is_wrong_is_said(config: Any, problem: str) -> None:
+def test_invalid_kubernetes_config_is_an_error(config: Any, problem: str) -> None:
     with pytest.raises(PluginError, match=problem):
         roles(kubernetes(config))
 
@@ -149,18 +151,18 @@ def test_what_is_wrong_is_said(config: Any, problem: str) -> None:
 @pytest.mark.parametrize(
     ("given", "problem"),
     [
-        (["a"], "is not a dictionary"),
-        ({"A": [SLICES]}, "'A' is not a name"),
+        (["a"], "must map each namespace"),
+        ({"A": [SLICES]}, "'A' is not a valid namespace"),
         ({"a": []}, "a: is not a list of rules"),
         ({"a": ["list"]}, "a: is not a list of rules"),
     ],
 )
-def test_roles_that_are_none(given: Any, problem: str) -> None:
+def test_malformed_explicit_rbac_rules_are_an_error(given: Any, problem: str) -> None:
     with pytest.raises(PluginError, match=problem):
         check_roles(given)
 
 
-def test_roles_that_are_given_are_taken() -> None:
+def test_valid_explicit_rbac_rules_are_used_unchanged() -> None:
     assert check_roles({"a": [SLICES]}) == {"a": [SLICES]}
     assert check_roles({}) == {}
 
@@ -178,12 +180,12 @@ def test_roles_that_are_given_are_taken() -> None:
         (86400, "0 0 * * *"),
     ],
 )
-def test_cron(seconds: float, expected: str) -> None:
+def test_interval_is_converted_to_a_cron_expression(seconds: float, expected: str) -> None:
     assert cron_of(seconds) == expected
 
 
-def test_a_cronjob_and_cron_know_the_same_intervals() -> None:
-    """The role's own list makes the crontab and the message about it, in minutes."""
+def test_cronjob_and_cron_backends_support_the_same_intervals() -> None:
+    """The backend cron has its own table of intervals, in minutes, in the role's variables."""
     variables = yaml.safe_load((ROOT / "roles" / "schedule" / "vars" / "main.yml").read_text())
     assert variables["__schedule_cron_times"] == {minutes: cron_of(minutes * 60) for minutes in known_minutes()}
 
@@ -196,12 +198,12 @@ def known_minutes() -> Iterator[int]:
 
 
 @pytest.mark.parametrize("seconds", [0.5, 5, 59, 61, 90, 420, 2700, 5400, 18000, 172800])
-def test_what_cron_cannot_say_is_refused_with_the_way_out(seconds: float) -> None:
+def test_interval_that_cron_cannot_express_suggests_a_loop(seconds: float) -> None:
     with pytest.raises(PluginError, match=rf"schedule_interval: {seconds:g} s: .*schedule_loop"):
         cron_of(seconds)
 
 
-def test_another_content_has_another_checksum() -> None:
+def test_checksum_depends_on_files_secrets_and_salt() -> None:
     files, secrets = {"a": "1"}, {"b": "2"}
     first = checksum_of(files, secrets, "ops/selfheal")
     assert first == checksum_of({"a": "1"}, {"b": "2"}, "ops/selfheal")
@@ -214,7 +216,7 @@ def test_another_content_has_another_checksum() -> None:
     assert len({first, *others}) == 5
 
 
-def test_tags_of_ansible_are_read() -> None:
+def test_vault_and_unsafe_tags_are_accepted() -> None:
     found = read(
         "topologies:\n  chat:\n    strategy: static\n    config: {nodes: [!unsafe '{{ a }}@b']}\n"
         "    driver_config:\n      cookie: !vault |\n        $ANSIBLE_VAULT;1.1;AES256\n        3030\n"
@@ -228,20 +230,20 @@ def test_tags_of_ansible_are_read() -> None:
         ("a: [", r"app.cluster.yml: is not YAML: line 1: "),
         ("- a", r"app.cluster.yml: topologies: is required"),
         ("topologies: {}", r"app.cluster.yml: topologies: is required"),
-        ("topologies: {all: {strategy: dns}}", r"app.cluster.yml: topology 'all': a topology's name is"),
+        ("topologies: {all: {strategy: dns}}", r"app.cluster.yml: topology 'all': the name must be"),
         ("topologies: {a: {strategy: dns, colour: red}}", r"app.cluster.yml: topology 'a': colour: is not an option"),
-        ("$ANSIBLE_VAULT;1.1;AES256\n3030", r"app.cluster.yml: is encrypted with Ansible Vault"),
+        ("$ANSIBLE_VAULT;1.1;AES256\n3030", r"app.cluster.yml: .*encrypted with Ansible Vault"),
         (
             "topologies: {a: {strategy: static, driver_config: {cookie: geheim}}}",
-            r"app.cluster.yml: topology 'a': driver_config.cookie: is in the clear .*schedule_secrets",
+            r"app.cluster.yml: topology 'a': driver_config.cookie: .*plain-text.*schedule_secrets",
         ),
         (
             "topologies: {a: {strategy: kubernetes, config: {api_key: 4711}}}",
-            r"app.cluster.yml: topology 'a': config.api_key: is in the clear .*schedule_secrets",
+            r"app.cluster.yml: topology 'a': config.api_key: .*plain-text.*schedule_secrets",
         ),
     ],
 )
-def test_files_that_no_config_map_takes(text: str, problem: str) -> None:
+def test_invalid_or_secret_bearing_file_is_rejected_without_showing_the_secret(text: str, problem: str) -> None:
     with pytest.raises(PluginError, match=problem) as caught:
         read(text)
     assert "geheim" not in str(caught.value)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A thread that takes no signal away from the main one."""
+"""A test for the thread class that leaves all signals to the main thread."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def blocked() -> set[int]:
     return set(signal.pthread_sigmask(signal.SIG_BLOCK, []))
 
 
-def test_it_takes_no_signal_and_leaves_them_to_who_started_it() -> None:
+def test_thread_blocks_signals_and_restores_the_mask_of_its_creator() -> None:
     before = blocked()
     inside: list[set[int]] = []
     thread = SignalMaskedThread(target=lambda: inside.append(blocked()))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs with task files, each with nothing but the memory of those before."""
+"""Tests for runs with task files that share only a state directory."""
 
 from __future__ import annotations
 
@@ -39,51 +39,51 @@ def test_max_prune_counts_over_runs(memory: str) -> None:
     assert (events(second), refusals(second)) == ([("prune_refused", "x")], {"x": "max_prune"})
 
 
-def test_what_one_run_does_to_the_memory_is_done_once(memory: str) -> None:
+def test_replay_writes_each_state_change_only_once(memory: str) -> None:
     cluster = Cluster("abcx", memory=memory)
     cluster.run()
-    assert cluster.made() == ["discover", "list", "discover", "list", "disconnect", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "discover", "list", "disconnect", "list", "end"]
     (history,) = Path(memory).glob("*/changes.jsonl")
     assert [json.loads(line)["node"] for line in history.read_text().splitlines()] == ["x"]
     assert list(state(memory)["pruned"]) == ["x"]
 
 
-def test_a_paused_cluster_is_left_alone(memory: str) -> None:
+def test_paused_cluster_is_not_changed(memory: str) -> None:
     cluster = Cluster("ab", "c", memory=memory, paused_until="2100-01-01T00:00:00Z")
     end = cluster.run()
-    assert (cluster.made(), refusals(end)) == (["discover", "list", "end"], {"c": "paused"})
+    assert (cluster.step_names(), refusals(end)) == (["discover", "list", "end"], {"c": "paused"})
 
 
-def test_what_another_run_prunes_between_two_steps_counts(memory: str) -> None:
-    """Both had planned one prune, which max_prune allows."""
+def test_concurrent_prune_counts_towards_max_prune(memory: str) -> None:
+    """Each run plans one prune, and max_prune allows only one in total."""
     policy = {"max_prune": "1", "confirmation_interval": 0}
     late, other = (Cluster("abcxy", desired="abcxy", memory=memory, policy=policy) for _number in range(2))
     late.listings, other.listings = [late.listing("abcx")], [other.listing("abcy")]
     read = late.read
 
     def read_late() -> Mapping[str, Any]:
-        if late.made().count("list") == 2:
+        if late.step_names().count("list") == 2:
             assert events(other.run()) == [("left", "x")]
         return read()
 
     late.list = read_late
-    assert (events(late.run()), "disconnect" in late.made()) == ([("prune_refused", "y")], False)
+    assert (events(late.run()), "disconnect" in late.step_names()) == ([("prune_refused", "y")], False)
 
 
-def test_while_another_run_changes_the_cluster_it_changes_nothing(memory: str) -> None:
+def test_run_changes_nothing_while_another_holds_the_lock(memory: str) -> None:
     Cluster("abc", memory=memory).run()
     (folder,) = Path(memory).iterdir()
     other = ClusterLock(str(folder), "2027-01-15 08:00 UTC")
     assert asyncio.run(other.acquire(0)) is None
     cluster = Cluster("ab", "c", memory=memory)
     end = cluster.run()
-    assert (cluster.made(), end["result"]["changed"]) == (["discover", "list", "end"], False)
+    assert (cluster.step_names(), end["result"]["changed"]) == (["discover", "list", "end"], False)
     assert end["result"]["reasons"][0].startswith("busy: process ")
     other.release()
     assert events(Cluster("ab", "c", memory=memory).run()) == [("joined", "c")]
 
 
-def test_a_memory_that_cannot_be_used_stops_no_run(tmp_path: Path) -> None:
+def test_unusable_state_directory_does_not_stop_the_run(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     end = Cluster("ab", "c", memory=str(tmp_path / "file")).run()
     assert events(end) == [("joined", "c")]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rounds of task files, step by step, against a cluster that does what the steps say."""
+"""Tests for the steps of a run with task files, against a simulated cluster."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ Views = dict[str, set[str]]
 
 
 class Cluster:
-    """Does each step as the role's tasks would, in a mesh that completes itself."""
+    """A simulated, transitively connected cluster that performs each step as the role's tasks would."""
 
     def __init__(self, *islands: str, desired: str = "abc", **options: Any) -> None:
         self.views: Views = {name: set(island) - {name} for island in islands for name in island}
@@ -50,7 +50,7 @@ class Cluster:
         return {"views": alive, "unreachable": dict.fromkeys(self.down, "it is off"), "down": down}
 
     def run(self) -> dict[str, Any]:
-        """:returns: the step in which it ends."""
+        """Perform all steps, and return the final one."""
         while True:
             learned = self.steps[-1].get("learned", []) if self.log else []
             step = step_for(self.log, learned=json.loads(json.dumps(learned)), **self.options)
@@ -59,7 +59,7 @@ class Cluster:
                 return step
             self.log.append({"step": step["step"], **self._do(step)})
 
-    def made(self) -> list[str]:
+    def step_names(self) -> list[str]:
         return [step["step"] for step in self.steps]
 
     def _do(self, step: dict[str, Any]) -> Mapping[str, Any]:
@@ -90,17 +90,17 @@ def events(step: Mapping[str, Any]) -> list[tuple[str, str]]:
 def test_a_whole_cluster_takes_two_steps() -> None:
     cluster = Cluster("abc")
     end = cluster.run()
-    assert cluster.made() == ["discover", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "end"]
     assert [node["name"] for node in cluster.steps[1]["nodes"]] == ["a", "b", "c"]
     result = end["result"]
     assert (result["changed"], result["converged"], result["failed"], result["rounds"]) == (False, True, False, 1)
     assert "timings" not in result
 
 
-def test_what_is_missing_is_connected_and_looked_for() -> None:
+def test_missing_node_is_connected_and_verified() -> None:
     cluster = Cluster("ab", "c")
     end = cluster.run()
-    assert cluster.made() == ["discover", "list", "connect", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "connect", "list", "end"]
     assert cluster.steps[2]["actions"] == [
         {
             "action": "connect",
@@ -116,10 +116,10 @@ def test_what_is_missing_is_connected_and_looked_for() -> None:
     assert end["result"]["connected"] == [{"observer": "a", "node": "c"}]
 
 
-def test_a_prune_is_confirmed_by_a_discovery_of_its_own_and_seen() -> None:
+def test_prune_is_confirmed_by_a_second_discovery_and_verified() -> None:
     cluster = Cluster("abcx")
     end = cluster.run()
-    assert cluster.made() == ["discover", "list", "discover", "list", "disconnect", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "discover", "list", "disconnect", "list", "end"]
     assert (cluster.steps[2]["attempt"], cluster.steps[2]["pause"]) == (1, 3.0)
     assert {action["observer"] for action in cluster.steps[4]["actions"]} == {"a", "b", "c"}
     assert {action["node_address"] for action in cluster.steps[4]["actions"]} == {None}
@@ -127,11 +127,11 @@ def test_a_prune_is_confirmed_by_a_discovery_of_its_own_and_seen() -> None:
 
 
 @pytest.mark.parametrize("second", [Cluster.listing("", "failed"), Cluster.listing("ab", "partial")])
-def test_a_doubtful_confirmation_prunes_nobody(second: dict[str, Any]) -> None:
+def test_doubtful_confirmation_prunes_nothing(second: dict[str, Any]) -> None:
     cluster = Cluster("abcx")
     cluster.listings = [Cluster.listing("abc"), second, Cluster.listing("abc")]
     end = cluster.run()
-    assert "disconnect" not in cluster.made()
+    assert "disconnect" not in cluster.step_names()
     assert (end["step"], end["result"]["changed"], end["result"]["refused"][0]["reason"]) == (
         "end",
         False,
@@ -139,33 +139,33 @@ def test_a_doubtful_confirmation_prunes_nobody(second: dict[str, Any]) -> None:
     )
 
 
-def test_a_failed_discovery_fails_and_asks_nobody() -> None:
+def test_failed_discovery_fails_before_any_node_is_queried() -> None:
     cluster = Cluster("ab", "c")
     cluster.listings = [Cluster.listing("", "failed")]
     end = cluster.run()
-    assert cluster.made() == ["discover", "fail"]
+    assert cluster.step_names() == ["discover", "fail"]
     assert end["msg"] == "topology 'web': discovery failed, so nothing was changed: NXDOMAIN"
     assert (end["result"]["failed"], end["result"]["changed"], end["result"]["status"]) == (True, False, "failed")
 
 
-def test_check_mode_predicts_and_acts_on_nobody() -> None:
+def test_check_mode_predicts_without_acting() -> None:
     cluster = Cluster("abx", "c", check_mode=True)
     end = cluster.run()
-    assert cluster.made() == ["discover", "list", "discover", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "discover", "list", "end"]
     result = end["result"]
     assert (result["changed"], result["events"]) == (True, [])
     assert {action["node"] for action in result["pruned"]} == {"x"}
     assert result["connected"] == [{"observer": "a", "node": "c"}]
 
 
-def test_looking_gives_the_plan() -> None:
+def test_inspection_returns_the_plan() -> None:
     cluster = Cluster("ab", "c", inspect=True)
     end = cluster.run()
-    assert cluster.made() == ["discover", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "end"]
     assert [(line["action"], line["node"]) for line in end["result"]["plan"]] == [("connect", "c")]
 
 
-def test_a_verdict_of_fail_on_fails_with_the_whole_result() -> None:
+def test_fail_on_fails_the_run_and_keeps_the_result() -> None:
     end = Cluster("ab", "c", inspect=True, fail_on=["split"]).run()
     assert (end["step"], end["msg"]) == ("fail", "topology 'web': fail_on: the verdict is split")
     assert (end["result"]["failed"], end["result"]["failed_on"], len(end["result"]["plan"])) == (True, ["split"], 1)
@@ -174,7 +174,7 @@ def test_a_verdict_of_fail_on_fails_with_the_whole_result() -> None:
         Cluster("abc", fail_on=["spilt"]).run()
 
 
-def test_a_connect_that_fails_is_told_and_the_others_go_on() -> None:
+def test_failed_connect_is_reported_and_other_connects_continue() -> None:
     cluster = Cluster("a", "b", "c")
     cluster.problems["b"] = "the switch is locked"
     end = cluster.run()
@@ -182,17 +182,17 @@ def test_a_connect_that_fails_is_told_and_the_others_go_on() -> None:
     assert (end["step"], end["result"]["converged"]) == ("end", False)
 
 
-def test_a_disconnect_that_changed_nothing_is_no_prune() -> None:
+def test_ineffective_disconnect_is_not_reported_as_a_prune() -> None:
     cluster = Cluster("abcx")
     cluster.list = lambda: {"views": {name: [peer for peer in "abcx" if peer != name] for name in "abc"}}
     end = cluster.run()
     assert (end["result"]["changed"], end["result"]["pruned"], events(end)) == (False, [], [])
-    looks = [step for step in cluster.steps if step["step"] == "list" and step["pause"]]
-    assert len(looks) == 4
+    delayed_reads = [step for step in cluster.steps if step["step"] == "list" and step["pause"]]
+    assert len(delayed_reads) == 4
     assert not end["result"]["converged"]
 
 
-def test_a_member_that_is_down_goes_without_reversible_and_a_live_one_stays() -> None:
+def test_without_reversible_only_the_down_member_is_pruned() -> None:
     cluster = Cluster("abcxy", facts={"transitive": True}, policy={"max_prune": "2"})
     cluster.down = {"x"}
     end = cluster.run()
@@ -202,30 +202,30 @@ def test_a_member_that_is_down_goes_without_reversible_and_a_live_one_stays() ->
 def test_without_facts_a_live_member_stays() -> None:
     cluster = Cluster("abcx", facts={})
     end = cluster.run()
-    assert cluster.made() == ["discover", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "end"]
     assert end["result"]["refused"] == [{"node": "x", "action": "prune", "operation": None, "reason": "prune_live"}]
 
 
-def test_who_was_not_read_is_unreachable_and_not_alone() -> None:
+def test_node_missing_from_the_views_is_unreachable() -> None:
     cluster = Cluster("abc")
     cluster.list = lambda: {"views": {"a": ["b", "c"], "b": ["a", "c"]}}
     end = cluster.run()
     assert end["result"]["unreachable_nodes"] == {"c": "the list_nodes tasks reported nothing for this node"}
-    assert cluster.made() == ["discover", "list", "end"]
+    assert cluster.step_names() == ["discover", "list", "end"]
 
 
-def test_tasks_that_stop_listing_end_a_run_that_has_changed_something() -> None:
+def test_list_failure_after_a_change_fails_the_run_and_reports_the_change() -> None:
     cluster = Cluster("ab", "c")
     answers = iter([cluster.read(), {"problem": "the switch is locked"}])
     cluster.list = lambda: next(answers)
     end = cluster.run()
-    assert end["msg"] == "topology 'web': the tasks that list failed, so nothing more was changed: the switch is locked"
+    assert end["msg"] == "topology 'web': list_nodes_tasks failed, so nothing more was changed: the switch is locked"
     assert (end["result"]["changed"], events(end)) == (True, [])
 
 
-def test_a_run_that_never_comes_to_rest_ends(monkeypatch: pytest.MonkeyPatch) -> None:
-    # Each step replays all before it.
-    monkeypatch.setattr(_steps, "MOST_STEPS", 40)
+def test_run_stops_at_the_step_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    # Lower the limit, because each step replays all earlier steps.
+    monkeypatch.setattr(_steps, "MAX_STEPS", 40)
     cluster = Cluster("abc", max_rounds=1000, policy={"confirmations": 1, "max_prune": "100%"})
     strays = iter(f"x{number}" for number in range(1000))
     cluster.views = {}
@@ -239,7 +239,7 @@ def test_a_run_that_never_comes_to_rest_ends(monkeypatch: pytest.MonkeyPatch) ->
     cluster.list = another_stray
     end = cluster.run()
     assert end["step"] == "fail"
-    assert "40 steps were made" in end["msg"]
+    assert "40 steps" in end["msg"]
 
 
 @pytest.mark.parametrize(
@@ -254,13 +254,13 @@ def test_a_run_that_never_comes_to_rest_ends(monkeypatch: pytest.MonkeyPatch) ->
         ({"views": {"a": []}, "unreachable": {"a": "x"}}, "'a' is in both converge_views and converge_unreachable"),
     ],
 )
-def test_views_that_are_none_change_nothing(listed: dict[str, Any], expected: str) -> None:
+def test_invalid_views_fail_the_run_without_changes(listed: dict[str, Any], expected: str) -> None:
     cluster = Cluster("ab", "c")
     cluster.list = lambda: listed
     end = cluster.run()
-    assert "the tasks that list said nothing usable, so nothing was changed: " in end["msg"]
+    assert "list_nodes_tasks set invalid variables, so nothing was changed: " in end["msg"]
     assert expected in end["msg"]
-    assert cluster.made() == ["discover", "list", "fail"]
+    assert cluster.step_names() == ["discover", "list", "fail"]
 
 
 @pytest.mark.parametrize(
@@ -269,7 +269,7 @@ def test_views_that_are_none_change_nothing(listed: dict[str, Any], expected: st
         ({"strategy": "nowhere"}, "'nowhere' is unknown"),
         ({"policy": {"max_prune": "few"}}, "policy.max_prune: 'few'"),
         ({"policy": {"prun": True}}, "prun"),
-        ({"policy": {"fence": True}}, "policy.fence: is not supported by tasks in the place of a driver"),
+        ({"policy": {"fence": True}}, "policy.fence: is not supported by task files"),
         ({"facts": {"exclusive": True}}, "exclusive"),
         ({"max_rounds": 0}, "max_rounds: 0 is less than 1"),
         ({"max_rounds": "many"}, "many"),
@@ -283,6 +283,6 @@ def test_options_are_checked_at_the_first_step(options: dict[str, Any], expected
     assert expected in str(error.value)
 
 
-def test_a_log_of_something_else_is_an_error() -> None:
-    with pytest.raises(AnsibleActionFail, match="entry 0 of the log is 'list' where 'discover' comes next"):
+def test_log_that_does_not_match_the_run_is_an_error() -> None:
+    with pytest.raises(AnsibleActionFail, match="entry 0 of the log is 'list' but 'discover'"):
         step_for([{"step": "list"}], "static", {"nodes": []})

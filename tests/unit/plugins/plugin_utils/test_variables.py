@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A variable that nothing reads, since its name is misspelt."""
+"""Tests for the detection of misspelt topology and role variables."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ import pytest
 import yaml
 from ansible.utils.display import Display
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.variables import (
+    ROLE_VARIABLES,
     TOPOLOGY,
-    WORDS,
     check_variables,
     warn_of_typos,
 )
 
 ROOT = Path(__file__).parents[4]
-IN_POLICY = "in the topology's file, or in topology_policy with all its other keys?"
+IN_POLICY = "in the inventory file, or in topology_policy together with all its other keys."
 
 
 def lines_of(*names: str, own: object = ()) -> list[str]:
@@ -30,9 +30,9 @@ def lines_of(*names: str, own: object = ()) -> list[str]:
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
-        ("topology_polcy", "is not a variable of a topology; did you mean topology_policy?"),
-        ("topology_max_round", "is not a variable of a topology; did you mean topology_max_rounds?"),
-        ("topology_Policy", "is not a variable of a topology; did you mean topology_policy?"),
+        ("topology_polcy", "did you mean topology_policy?"),
+        ("topology_max_round", "did you mean topology_max_rounds?"),
+        ("topology_Policy", "did you mean topology_policy?"),
         ("topology_policies", "did you mean topology_policy?"),
         ("topology_prune", f"the key prune {IN_POLICY}"),
         ("topology_protected", f"the key protect {IN_POLICY}"),
@@ -101,11 +101,11 @@ def test_near_miss_of_a_role_variable_is_a_warning(name: str, expected: str, mon
         *("ansible_host", "inventory_dir", "typology_of_users", "topologie_config_datei", "playbook_dir"),
     ],
 )
-def test_ordinary_words_and_what_is_internal_are_nobodys_business(name: str) -> None:
+def test_unrelated_and_internal_variables_are_not_reported(name: str) -> None:
     assert lines_of(name) == warn_of_typos([name]) == []
 
 
-def test_there_is_one_line_for_each_variable_and_one_message_that_says_what_to_do() -> None:
+def test_error_has_one_heading_and_one_line_per_variable() -> None:
     problem = check_variables("topology 'chat'", ["topology_polcy", "topology_confg", "topology_driver"])
     assert problem is not None
     head, *lines = problem.splitlines()
@@ -114,18 +114,18 @@ def test_there_is_one_line_for_each_variable_and_one_message_that_says_what_to_d
     assert [line.partition(":")[0] for line in lines] == ["topology_confg", "topology_polcy"]
 
 
-def test_variables_of_ones_own_are_allowed_by_globs() -> None:
+def test_own_variables_are_exempt_by_pattern() -> None:
     (line,) = lines_of("topology_cookie", "topology_names", "topology_polcy", own=("topology_cookie", "topology_n*"))
     assert line.startswith("topology_polcy: ")
     assert warn_of_typos(["report_pages", "schedule_nam"], lambda: ["report_*"]) == ["schedule_nam"]
 
 
 @pytest.mark.parametrize(("own", "left"), [(["topology_p*"], 1), ("topology_p*, topology_cookie", 0), (None, 2)])
-def test_globs_come_as_a_list_or_from_the_command_line(own: object, left: int) -> None:
+def test_own_variables_can_be_a_list_or_a_comma_separated_string(own: object, left: int) -> None:
     assert len(lines_of("topology_prune", "topology_cookie", own=own)) == left
 
 
-def test_the_globs_which_may_be_a_template_are_not_asked_for_where_all_is_known() -> None:
+def test_own_variables_are_not_resolved_if_all_variables_are_known() -> None:
     assert check_variables("x", ["topology_policy"], lambda: pytest.fail("asked")) is None
 
 
@@ -134,15 +134,15 @@ def options_of(role: str) -> set[str]:
     return set().union(*(entry["options"] for entry in entries.values()))
 
 
-def test_the_variables_that_are_known_are_those_that_the_roles_have() -> None:
+def test_known_variables_match_the_argument_specs_of_the_roles() -> None:
     # Only the inventory sets these two.
     assert options_of("converge") | {"topology_file", "topology_problem"} == TOPOLOGY
-    assert options_of("report") == WORDS["report"]
-    assert options_of("schedule") | {"schedule_hosts"} == WORDS["schedule"]
+    assert options_of("report") == ROLE_VARIABLES["report"]
+    assert options_of("schedule") | {"schedule_hosts"} == ROLE_VARIABLES["schedule"]
 
 
-def test_the_roles_own_variables_begin_with_two_dashes_so_that_they_are_like_no_users() -> None:
-    known = TOPOLOGY.union(*WORDS.values()) | {"report_files"}
+def test_roles_and_playbooks_use_no_undeclared_public_variable() -> None:
+    known = TOPOLOGY.union(*ROLE_VARIABLES.values()) | {"report_files"}
     pattern = re.compile(r"(?<![\w./-])(?:topology|converge|report|schedule)_\w*[a-z]\b(?![(.]yml)")
     found = {
         (name, str(path.relative_to(ROOT)))

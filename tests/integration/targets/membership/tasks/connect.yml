@@ -2,13 +2,13 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Predict
+- name: Predict the connects in check mode
   selfheal.cluster.membership:
   check_mode: true
   diff: true
   register: membership_predicted
 
-- name: Check that nothing was done
+- name: Check that check mode connected no nodes
   ansible.builtin.include_role:
     name: setup_world
     tasks_from: verify
@@ -20,7 +20,7 @@
   diff: true
   register: membership_done
 
-- name: Check that it is done
+- name: Check that the nodes form one cluster
   ansible.builtin.include_role:
     name: setup_world
     tasks_from: verify

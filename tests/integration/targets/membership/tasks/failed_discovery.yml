@@ -2,24 +2,24 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Take the name out of DNS
+- name: Remove the name from DNS
   ansible.builtin.include_role:
     name: setup_world
-    tasks_from: tell
+    tasks_from: send
   vars:
-    setup_world_telling: [publish]
+    setup_world_request: [publish]
 
 - name: Converge on a name that does not exist
   selfheal.cluster.membership:
   register: membership_nxdomain
   ignore_errors: true # noqa: ignore-errors
 
-- name: End the DNS server
+- name: Stop the DNS server
   ansible.builtin.include_role:
     name: setup_world
-    tasks_from: tell
+    tasks_from: send
   vars:
-    setup_world_telling: [hide]
+    setup_world_request: [hide]
 
 - name: Converge without a DNS server
   selfheal.cluster.membership:
@@ -29,9 +29,9 @@
 - name: Start the DNS server again
   ansible.builtin.include_role:
     name: setup_world
-    tasks_from: tell
+    tasks_from: send
   vars:
-    setup_world_telling: [show]
+    setup_world_request: [show]
 
 - name: Check that both failed and changed nothing
   ansible.builtin.assert:
@@ -47,7 +47,7 @@
   loop_control:
     label: "{{ item.msg }}"
 
-- name: Check that nobody was lost
+- name: Check that no member was removed
   ansible.builtin.include_role:
     name: setup_world
     tasks_from: verify

@@ -2,32 +2,32 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: List one of three alone
+- name: List only one of the three nodes in DNS
   ansible.builtin.include_role:
     name: setup_world
-    tasks_from: tell
+    tasks_from: send
   vars:
-    setup_world_telling: [publish, "{{ setup_world_nodes | first }}"]
+    setup_world_request: [publish, "{{ setup_world_nodes | first }}"]
 
-- name: Converge beyond the policy
+- name: Converge when the prunes would exceed max_prune
   selfheal.cluster.membership:
   register: membership_refused
 
-- name: Check that nobody was pruned
+- name: Check that no member was pruned
   ansible.builtin.include_role:
     name: setup_world
     tasks_from: verify
   vars:
     setup_world_mesh: "{{ setup_world_nodes }}"
 
-- name: List all but one
+- name: List all nodes but one in DNS
   ansible.builtin.include_role:
     name: setup_world
-    tasks_from: tell
+    tasks_from: send
   vars:
-    setup_world_telling: "{{ ['publish'] + setup_world_nodes[1:] }}"
+    setup_world_request: "{{ ['publish'] + setup_world_nodes[1:] }}"
 
-- name: Predict what is inside the policy
+- name: Predict the prune in check mode
   selfheal.cluster.membership:
   check_mode: true
   register: membership_predicted
@@ -36,7 +36,7 @@
   selfheal.cluster.membership:
   register: membership_pruned
 
-- name: Check that one is out, and that the others never lost each other
+- name: Check that one node was pruned and no other link was interrupted
   ansible.builtin.include_role:
     name: setup_world
     tasks_from: verify

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look
+- name: Read the cluster in several states
   module_defaults:
     selfheal.cluster.membership_info:
       topology: chat
@@ -12,7 +12,7 @@
       memory: "{{ setup_world_memory }}"
       policy: {absent_for: 0}
   block:
-    - name: Look at three that are alone
+    - name: Read three unconnected nodes
       selfheal.cluster.membership_info:
       register: membership_info_alone
 
@@ -23,40 +23,40 @@
       vars:
         setup_world_mesh: []
 
-    - name: Make them one cluster
+    - name: Connect the nodes
       ansible.builtin.include_role:
         name: setup_world
-        tasks_from: tell
+        tasks_from: send
       vars:
-        setup_world_telling: [join]
+        setup_world_request: [join]
 
-    - name: Look at one cluster
+    - name: Read the connected cluster
       selfheal.cluster.membership_info:
       register: membership_info_whole
 
-    - name: Take one out of DNS
+    - name: Remove one node from DNS
       ansible.builtin.include_role:
         name: setup_world
-        tasks_from: tell
+        tasks_from: send
       vars:
-        setup_world_telling: "{{ ['publish'] + setup_world_nodes[1:] }}"
+        setup_world_request: "{{ ['publish'] + setup_world_nodes[1:] }}"
 
-    - name: Look at one that no longer belongs
+    - name: Read the cluster with an unlisted member
       selfheal.cluster.membership_info:
       register: membership_info_retired
 
-    - name: End another
+    - name: Stop another node
       ansible.builtin.include_role:
         name: setup_world
-        tasks_from: tell
+        tasks_from: send
       vars:
-        setup_world_telling: [stop_node, "{{ setup_world_nodes | last }}"]
+        setup_world_request: [stop_node, "{{ setup_world_nodes | last }}"]
 
-    - name: Look at one that is gone
+    - name: Read the cluster with an unreachable node
       selfheal.cluster.membership_info:
       register: membership_info_gone
 
-    - name: Look without a cookie
+    - name: Read the cluster with a missing cookie file
       selfheal.cluster.membership_info:
         driver_config: "{{ setup_world_driver_config | combine({'cookie_file': wrong}) }}"
       vars:
@@ -64,7 +64,7 @@
       register: membership_info_no_cookie
       ignore_errors: true # noqa: ignore-errors
 
-- name: Check what was seen
+- name: Check the results
   ansible.builtin.assert:
     that:
       - membership_info_alone is not changed
@@ -83,4 +83,4 @@
       - membership_info_gone.plan | selectattr('action', 'eq', 'prune') | length == 0
       - membership_info_gone.plan | selectattr('reason', 'eq', 'unconfirmed') | map(attribute='node') | unique == [setup_world_nodes | first]
       - membership_info_no_cookie is failed
-    fail_msg: "One was retired: {{ membership_info_retired }}. Then another was gone: {{ membership_info_gone }}"
+    fail_msg: "With an unlisted member: {{ membership_info_retired }}. With an unreachable node: {{ membership_info_gone }}"

@@ -9,7 +9,7 @@
       strategy: dns
       config: "{{ setup_world_config }}"
   block:
-    - name: Discover all
+    - name: Discover all nodes
       selfheal.cluster.nodes_info:
       register: nodes_info_all
 
@@ -18,25 +18,25 @@
       check_mode: true
       register: nodes_info_checked
 
-    - name: Take one out of DNS
+    - name: Remove one node from DNS
       ansible.builtin.include_role:
         name: setup_world
-        tasks_from: tell
+        tasks_from: send
       vars:
-        setup_world_telling: "{{ ['publish'] + setup_world_nodes[1:] }}"
+        setup_world_request: "{{ ['publish'] + setup_world_nodes[1:] }}"
 
-    - name: Discover the others
+    - name: Discover the remaining nodes
       selfheal.cluster.nodes_info:
       register: nodes_info_others
 
-    - name: Take all out of DNS
+    - name: Remove all nodes from DNS
       ansible.builtin.include_role:
         name: setup_world
-        tasks_from: tell
+        tasks_from: send
       vars:
-        setup_world_telling: [publish]
+        setup_world_request: [publish]
 
-    - name: Discover nobody
+    - name: Discover a name that does not exist
       selfheal.cluster.nodes_info:
       register: nodes_info_failed
       ignore_errors: true # noqa: ignore-errors

@@ -5,11 +5,11 @@
 # Real nodes, and the DNS server that lists them: see tests/harness/world.py.
 setup_world_root: "{{ lookup('ansible.builtin.env', 'ANSIBLE_COLLECTIONS_PATH') }}/ansible_collections/selfheal/cluster"
 setup_world_handle: "{{ lookup('ansible.builtin.env', 'OUTPUT_DIR') }}/world.json"
-# A target's own: the worlds of two targets differ, and their topologies have one name
+# Each target needs its own state directory, because the targets have different nodes but the same topology name
 setup_world_memory: "{{ lookup('ansible.builtin.env', 'OUTPUT_DIR') }}/memory"
 setup_world_command: ["{{ ansible_playbook_python }}", -m, tests.harness.world]
 
-# What a topology needs to know of them.
+# The settings that a topology needs to reach the nodes.
 setup_world_facts: "{{ lookup('ansible.builtin.file', setup_world_handle) | from_json }}"
 setup_world_nodes: "{{ setup_world_facts.nodes }}"
 setup_world_config:

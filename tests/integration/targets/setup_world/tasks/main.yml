@@ -7,4 +7,4 @@
     argv: "{{ setup_world_command + ['start', setup_world_handle] }}"
     chdir: "{{ setup_world_root }}"
     creates: "{{ setup_world_handle }}"
-  notify: End the nodes and the DNS server
+  notify: Stop the nodes and the DNS server

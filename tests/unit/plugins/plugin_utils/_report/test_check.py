@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a monitor is told."""
+"""Tests for the exit codes, lines and JSON output of the playbook ``check``."""
 
 from __future__ import annotations
 
@@ -15,44 +15,46 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check imp
     document,
     line_of,
 )
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import left_out
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 
 from tests.harness.report.results import TIME, names, result
 
 NAMES = names(3)
-UNTOLD = ("discovery_failed", "no_node_answers")
+UNDETERMINED = ("discovery_failed", "no_node_answers")
 
 
-def of(verdict, **more):
+def with_verdict(verdict, **more):
     return reading("chat", result([NAMES], verdict=verdict, **more))
 
 
 @pytest.mark.parametrize("verdict", VERDICTS)
-def test_each_verdict_has_its_code(verdict) -> None:
-    expected = 0 if verdict == "whole" else 4 if verdict in UNTOLD else 2
-    assert code_of(of(verdict)) == expected
-    assert code_of(of(verdict), allow=["changing"]) == (0 if verdict == "changing" else expected)
-    assert code_of(of(verdict), allow=VERDICTS) == 0
+def test_each_verdict_has_its_exit_code(verdict) -> None:
+    expected = 0 if verdict == "whole" else 4 if verdict in UNDETERMINED else 2
+    assert code_of(with_verdict(verdict)) == expected
+    assert code_of(with_verdict(verdict), allow=["changing"]) == (0 if verdict == "changing" else expected)
+    assert code_of(with_verdict(verdict), allow=VERDICTS) == 0
 
 
-def test_a_run_that_failed_could_not_tell() -> None:
-    assert code_of(of("whole", failed=True, msg="a task file of on_join failed")) == 4
+def test_failed_run_exits_with_code_4() -> None:
+    assert code_of(with_verdict("whole", failed=True, msg="a task file of on_join failed")) == 4
     assert code_of(reading("chat", {"unreachable": True, "msg": "ssh"})) == 4
     assert code_of(reading("chat", {})) == 4
     assert code_of(reading("chat", None), allow=VERDICTS) == 4
 
 
-def test_a_run_that_fail_on_made_fail_has_the_code_of_its_verdict() -> None:
-    split = of("split", failed=True, msg="topology 'chat': fail_on: the verdict is split", failed_on=["split"])
+def test_failure_from_fail_on_keeps_the_exit_code_of_its_verdict() -> None:
+    split = with_verdict(
+        "split", failed=True, msg="topology 'chat': fail_on: the verdict is split", failed_on=["split"]
+    )
     assert code_of(split) == 2
     assert line_of(split).startswith("chat: split: ")
     assert "run failed" not in line_of(split).lower()
 
 
-def test_a_line_is_one_line() -> None:
-    assert line_of(of("whole")) == "chat: whole: 3 members in one island, each linked with all others."
-    hostile = of("discovery_failed", status="failed", failed=True, msg="a\nb\x1b[2J" + "x" * 2000)
+def test_check_line_is_printable_and_bounded() -> None:
+    assert line_of(with_verdict("whole")) == "chat: whole: 3 members in one island, each linked with all others."
+    hostile = with_verdict("discovery_failed", status="failed", failed=True, msg="a\nb\x1b[2J" + "x" * 2000)
     assert line_of(hostile).isprintable()
     assert len(line_of(hostile)) < 600
 
@@ -67,22 +69,22 @@ def test_a_line_is_one_line() -> None:
     ],
 )
 def test_line_names_the_nodes_at_fault(given, expected) -> None:
-    found = of("not_whole", **given)
+    found = with_verdict("not_whole", **given)
     assert line_of(found).endswith(expected)
-    assert not list(left_out(found, line_of(found)))
+    assert not list(omitted_findings(found, line_of(found)))
 
 
-def test_findings_that_the_line_lacks_become_warnings() -> None:
+def test_findings_omitted_from_the_line_become_warnings() -> None:
     cause = "timed out " * 60
     refusal = {"action": "prune", "reason": "prune_off"}
-    found = of(
+    found = with_verdict(
         "not_whole",
         unreachable={NAMES[2]: cause},
         refused=[{**refusal, "node": "old"}],
         refusal_causes=[{**refusal, "nodes": ["old"], "detail": "it is off"}],
     )
     assert line_of(found).endswith(f"Unreachable: {NAMES[2]}.")
-    assert list(left_out(found, line_of(found))) == [
+    assert list(omitted_findings(found, line_of(found))) == [
         "topology 'chat': refused to prune old: prune_off: it is off",
         f"topology 'chat': no answer from {NAMES[2]}: {cause}",
     ]
@@ -93,14 +95,14 @@ def test_lines_are_in_natural_order() -> None:
     assert [line.text.split(":")[0] for line in check_lines(readings)] == ["web9", "web10"]
 
 
-def test_the_document_has_the_worst_code_and_what_each_line_is_made_of() -> None:
+def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() -> None:
     readings = [
         reading("chat", result([NAMES[:2], NAMES[2:]])),
         reading("pay", result([], verdict="discovery_failed", status="failed", failed=True, msg="403")),
     ]
-    told = json.loads(document(readings, [], TIME))
-    assert (told["time"], told["code"]) == (TIME, 4)
-    assert told["topologies"]["chat"] == {
+    output = json.loads(document(readings, [], TIME))
+    assert (output["time"], output["code"]) == (TIME, 4)
+    assert output["topologies"]["chat"] == {
         "code": 2,
         "verdict": "split",
         "text": "3 members in 2 islands (2, 1), 2 missing links. Outside the largest island: app@10.0.0.3.",
@@ -112,6 +114,6 @@ def test_the_document_has_the_worst_code_and_what_each_line_is_made_of() -> None
         "refused": 0,
         "read": TIME,
     }
-    assert told["topologies"]["pay"]["desired"] is None
+    assert output["topologies"]["pay"]["desired"] is None
     assert json.loads(document(readings, ["split", "discovery_failed"], TIME))["code"] == 0
     assert json.loads(document([], [], TIME)) == {"time": TIME, "code": 0, "topologies": {}}

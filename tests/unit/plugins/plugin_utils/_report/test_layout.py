@@ -1,14 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The places of the nodes of a graph: none covers another, none is outside."""
+"""Property tests for the layout of the status page's graph."""
 
 from __future__ import annotations
 
 import math
 from itertools import combinations
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import DISC, MOST_WIDTH, layout
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import DISC, MAX_WIDTH, layout
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -27,7 +27,7 @@ def test_no_two_nodes_overlap_and_all_are_inside_the_picture(sizes, apart) -> No
     assert plan == layout(sizes, apart)
     assert [len(island.nodes) for island in plan.islands] == sizes
     assert len(plan.apart) == apart
-    assert plan.width <= MOST_WIDTH
+    assert plan.width <= MAX_WIDTH
     spots = [*(spot for island in plan.islands for spot in island.nodes), *plan.apart]
     for one, other in combinations(spots, 2):
         assert distance(one, other) >= 2 * DISC
@@ -37,7 +37,7 @@ def test_no_two_nodes_overlap_and_all_are_inside_the_picture(sizes, apart) -> No
 
 
 @given(SIZES, st.integers(0, 40))
-def test_islands_hold_their_nodes_and_keep_clear_of_each_other(sizes, apart) -> None:
+def test_islands_contain_their_nodes_and_do_not_overlap(sizes, apart) -> None:
     plan = layout(sizes, apart)
     for island in plan.islands:
         assert all(distance(island.centre, spot) + DISC < island.radius for spot in island.nodes)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters that keep a member table, on the terminal and in the line of a check."""
+"""Tests for how the terminal table and the check line show a cluster with a member table."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def lines(*readings, **options):
 
 
 def converged(members, steps, **more):
-    """The reading of a converging run whose steps, as (operation, state), changed kv4."""
+    """Return the reading of a converge run that applied these ``(operation, state)`` steps to kv4."""
     given = table_result(
         members,
         connected=[{"node": "kv4", "observer": "kv1"}],
@@ -57,7 +57,7 @@ def test_narrow_terminal_loses_the_least_important_columns() -> None:
     assert headings.split() == ["NAME", "ID", "ROLE", "STATE", "VERSION", "DB", "SIZE", "LAG"]
 
 
-def test_holdings_are_counted() -> None:
+def test_queues_and_streams_of_a_member_are_counted() -> None:
     shown = lines(
         reading("mq", table_result([member(1, holds={"quorum_queues": 2, "streams": 1, "classic_queues": 0})]))
     )

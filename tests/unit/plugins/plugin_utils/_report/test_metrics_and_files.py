@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The metrics' text, and the files: whole or not there, and changed only if more than times is new."""
+"""Tests for the Prometheus metrics, and for writing report files atomically."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics, timeless
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics, without_timestamps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 
 from tests.harness.report.results import TIME, names, result
@@ -25,7 +25,7 @@ def samples(*readings):
     return {key.removeprefix("selfheal_cluster_"): value for key, value in (line.rsplit(" ", 1) for line in lines)}
 
 
-def test_of_a_split_cluster() -> None:
+def test_metrics_of_a_split_cluster() -> None:
     plan = [{"action": "connect", "node": name, "observer": NAMES[0], "reason": "island"} for name in NAMES[3:]]
     refused = [{"action": "prune", "node": "x", "reason": "max_prune"}]
     given = result([NAMES[:3], NAMES[3:]], plan=plan, refused=refused)
@@ -49,7 +49,7 @@ def test_of_a_split_cluster() -> None:
     }
 
 
-def test_of_what_is_remembered() -> None:
+def test_metrics_from_the_state_directory() -> None:
     memory = {"missing": {"x": "2026-11-22T14:02:07Z"}, "paused": None, "changed": "2026-11-22T14:00:00Z"}
     found = samples(reading("chat", result([NAMES], memory=memory)))
     assert found['paused{topology="chat"}'] == "0"
@@ -58,10 +58,10 @@ def test_of_what_is_remembered() -> None:
     paused = reading("chat", result([NAMES], memory={**memory, "paused": "nothing is changed"}))
     assert samples(paused)['paused{topology="chat"}'] == "1"
     assert "absent_seconds{" in metrics([paused])
-    assert "absent_seconds{" not in timeless(metrics([paused]))
+    assert "absent_seconds{" not in without_timestamps(metrics([paused]))
 
 
-def test_of_a_run_that_did_something() -> None:
+def test_metrics_count_connected_and_pruned_nodes() -> None:
     given = result([NAMES], connected=[{"node": "a"}, {"node": "a"}], pruned=[{"node": "b"}])
     del given["plan"]
     found = samples(reading("chat", given))
@@ -71,11 +71,11 @@ def test_of_a_run_that_did_something() -> None:
 
 
 @pytest.mark.parametrize("given", [{}, {"unreachable": True}, {"failed": True, "msg": "x"}])
-def test_what_is_not_known_has_no_sample(given) -> None:
+def test_unknown_values_have_no_sample(given) -> None:
     assert samples(reading("chat", given)) == {'failed{topology="chat"}': "1", 'converged{topology="chat"}': "0"}
 
 
-def test_of_a_failed_discovery_the_status_alone_is_known() -> None:
+def test_failed_discovery_has_no_cluster_metrics() -> None:
     given = result(
         [],
         verdict="discovery_failed",
@@ -106,12 +106,12 @@ def test_labels_are_escaped_and_each_metric_is_one_family() -> None:
     assert metrics([]) == ""
 
 
-def test_a_file_is_changed_if_more_than_its_times_is_new(tmp_path: Path) -> None:
+def test_file_is_changed_only_if_more_than_timestamps_differ(tmp_path: Path) -> None:
     path = tmp_path / "selfheal.prom"
 
     def write(islands, time=TIME, mode=0o644, check_mode=False):
         text = metrics([reading("chat", result(islands, time=time))])
-        return ReportFile(path, text, mode, timeless).write(check_mode)
+        return ReportFile(path, text, mode, without_timestamps).write(check_mode)
 
     assert write([NAMES], check_mode=True)[0]
     assert not path.exists()
@@ -120,7 +120,7 @@ def test_a_file_is_changed_if_more_than_its_times_is_new(tmp_path: Path) -> None
     assert diff["before"] == ""
     assert diff["after"] == path.read_text()
     assert write([NAMES], time="2026-11-22T15:00:00Z") == (False, {})
-    assert "1795359600" in path.read_text(), "its time is that of the last run all the same"
+    assert "1795359600" in path.read_text(), "the timestamp is updated even if nothing changed"
     assert write([NAMES[:2], NAMES[2:]], check_mode=True)[0]
     assert 'islands{topology="chat"} 1\n' in path.read_text()
     assert write([NAMES[:2], NAMES[2:]])[0]
@@ -129,7 +129,7 @@ def test_a_file_is_changed_if_more_than_its_times_is_new(tmp_path: Path) -> None
     assert os.listdir(tmp_path) == ["selfheal.prom"]
 
 
-def test_a_link_to_a_file_stays_a_link(tmp_path: Path) -> None:
+def test_symlinked_report_file_stays_a_symlink(tmp_path: Path) -> None:
     (tmp_path / "real").write_text("old")
     (tmp_path / "link").symlink_to("real")
     ReportFile(tmp_path / "link", "new", 0o644, str).write(False)
@@ -137,11 +137,11 @@ def test_a_link_to_a_file_stays_a_link(tmp_path: Path) -> None:
     assert (tmp_path / "real").read_text() == "new"
 
 
-def test_what_cannot_be_written_leaves_what_was_there(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_write_keeps_the_old_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = tmp_path / "page.html"
     path.write_text("old")
     with monkeypatch.context() as patched:
-        patched.setattr(os, "fchmod", _full)
+        patched.setattr(os, "fchmod", _raise_disk_full)
         with pytest.raises(OSError, match="full"):
             ReportFile(path, "new", 0o644, str).write(False)
     assert path.read_text() == "old"
@@ -152,10 +152,10 @@ def test_what_cannot_be_written_leaves_what_was_there(tmp_path: Path, monkeypatc
         ReportFile(tmp_path, "new", 0o644, str).write(False)
 
 
-def _full(*_arguments) -> None:
+def _raise_disk_full(*_arguments) -> None:
     raise OSError("the disk is full")
 
 
-def test_a_text_that_is_no_unicode_can_be_written(tmp_path: Path) -> None:
+def test_text_with_a_lone_surrogate_can_be_written(tmp_path: Path) -> None:
     ReportFile(tmp_path / "page", "\udce9", 0o644, str).write(False)
     assert (tmp_path / "page").read_text() == "\\udce9"

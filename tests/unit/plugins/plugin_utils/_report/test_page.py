@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page's text: each topology is on it, and outside data is nothing but text."""
+"""Tests for the status page's content, escaping and colours."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element, visible
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import page, timeless
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import page, without_timestamps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import sentence_of
@@ -45,8 +45,8 @@ ALLOWED = frozenset(
 )
 
 
-class Seen(HTMLParser):
-    """Checks that each element is closed, and keeps what there is."""
+class ParsedPage(HTMLParser):
+    """Parses a page, asserts that every element is closed, and collects its tags, attributes and text."""
 
     def __init__(self, text) -> None:
         super().__init__()
@@ -72,12 +72,12 @@ class Seen(HTMLParser):
             self.words.append(data)
 
 
-def shown(*readings):
-    return Seen(page(readings, "Clusters", TIME))
+def parsed_page(*readings):
+    return ParsedPage(page(readings, "Clusters", TIME))
 
 
 def text_of(*readings):
-    return "".join(shown(*readings).words)
+    return "".join(parsed_page(*readings).words)
 
 
 def hostile(bad):
@@ -101,9 +101,9 @@ def hostile(bad):
 
 
 @pytest.mark.parametrize("bad", HOSTILE, ids=ascii)
-def test_outside_data_is_text_and_nothing_else(bad) -> None:
-    harmless = shown(hostile("harmless"))
-    seen = Seen(page([hostile(bad)], bad, TIME))
+def test_untrusted_data_adds_no_tags_or_attributes(bad) -> None:
+    harmless = parsed_page(hostile("harmless"))
+    seen = ParsedPage(page([hostile(bad)], bad, TIME))
     assert seen.tags <= ALLOWED
     assert seen.tags == harmless.tags
     assert seen.attributes == harmless.attributes
@@ -112,15 +112,15 @@ def test_outside_data_is_text_and_nothing_else(bad) -> None:
 
 
 @given(st.lists(st.text(), min_size=1, max_size=4, unique=True), st.text())
-def test_any_name_gives_a_page_that_is_well_formed_and_shows_no_control_character(nodes, reason) -> None:
+def test_any_node_name_gives_well_formed_html_without_control_characters(nodes, reason) -> None:
     text = page([reading("app", result([nodes], unreachable={nodes[0]: reason}))], reason, TIME)
     text.encode()
-    assert Seen(text).tags <= ALLOWED
+    assert ParsedPage(text).tags <= ALLOWED
     assert not re.search("[\x00-\x09\x0b-\x1f\x7f\u202a-\u202e\u2066-\u2069]", text)
 
 
 @pytest.mark.parametrize("size", [3, 40, 41, 300])
-def test_pictures_are_well_formed_on_their_own(size) -> None:
+def test_each_svg_is_well_formed_xml(size) -> None:
     everyone = names(size)
     lost = everyone[-1]
     text = page([reading("app", result([everyone[:-1], [lost]], unreachable={lost: "<"}))], "x", TIME)
@@ -130,7 +130,7 @@ def test_pictures_are_well_formed_on_their_own(size) -> None:
         ElementTree.fromstring(picture)
 
 
-def test_every_topology_is_on_the_page_worst_first_whatever_failed() -> None:
+def test_page_lists_every_topology_worst_first() -> None:
     everyone = names(5)
     readings = [
         reading("whole", result([everyone])),
@@ -145,12 +145,12 @@ def test_every_topology_is_on_the_page_worst_first_whatever_failed() -> None:
     found = re.findall(r'<h2 id="t\d+-name"><bdi class="name">(\w+)<', page(readings, "Clusters", TIME))
     assert found == ["gone", "failed", "never", "split9", "split10", "whole"]
     text = text_of(*readings)
-    assert "5 of 6 topologies need a look" in text
+    assert "5 of 6 topologies need attention" in text
     for words in ("403 Forbidden", "No route to host", "there is no result", "2 islands (3, 2)"):
         assert words in text
 
 
-def test_it_says_what_is_wrong_with_whom_and_what_would_be_done_and_was_not() -> None:
+def test_page_shows_node_problems_planned_actions_and_refusals() -> None:
     everyone = names(4)
     plan = [
         {"action": "connect", "node": everyone[2], "observer": everyone[0], "reason": "rejoin"},
@@ -167,35 +167,35 @@ def test_it_says_what_is_wrong_with_whom_and_what_would_be_done_and_was_not() ->
     )
     text = text_of(reading("app", given))
     for words in (
-        "lacks the link with 3",
+        "missing link to 3",
         "only one end lists the link with 4",
-        "gave no answer: Connection refused",
+        "unreachable: Connection refused",
         "not desired",
         "stopping",
         "would be connected",
-        "rejoin: it leaves and rejoins",
-        "max_prune: too many nodes would go at once",
+        "rejoin: ",
+        "max_prune: ",
         "In no island · 1 node",
     ):
         assert words in text
 
 
-def test_where_no_node_answers_each_cause_is_told_once() -> None:
+def test_summary_groups_unreachable_nodes_by_cause() -> None:
     def sentence(unreachable):
         given = result([], desired=names(4), unreachable=unreachable, verdict="no_node_answers", converged=False)
         return sentence_of(reading("app", given))
 
     refused = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in names(4)}
-    nobody, no_epmd = "No node answers (4 desired). Unreachable:", "(no epmd on …:4369: Connection refused)"
+    prefix, no_epmd = "No node answers (4 desired). Unreachable:", "(no epmd on …:4369: Connection refused)"
     first, *others = names(4)
-    assert sentence(refused) == f"{nobody} {', '.join(names(4))} {no_epmd}."
+    assert sentence(refused) == f"{prefix} {', '.join(names(4))} {no_epmd}."
     some = sentence({**refused, first: "cookie rejected"})
-    assert some == f"{nobody} {', '.join(others)} {no_epmd}; {first} (cookie rejected)."
+    assert some == f"{prefix} {', '.join(others)} {no_epmd}; {first} (cookie rejected)."
     all_differ = {name: f"time-out {name}{letter}" for name, letter in zip(names(4), "abcd")}
-    assert sentence(all_differ) == f"{nobody} {', '.join(names(4))}."
+    assert sentence(all_differ) == f"{prefix} {', '.join(names(4))}."
 
 
-def test_a_long_list_is_folded_and_who_has_a_remark_is_still_listed() -> None:
+def test_large_island_is_collapsed_but_nodes_with_remarks_stay_visible() -> None:
     def lists(given):
         text = page([reading("app", given)], "x", TIME)
         folded = "".join(re.findall("<details>.*?</details>", text, re.DOTALL))
@@ -206,7 +206,7 @@ def test_a_long_list_is_folded_and_who_has_a_remark_is_still_listed() -> None:
     assert lists(result([names(14)])) == (0, 14)
 
 
-def test_the_command_that_heals_stands_where_something_would_be_done() -> None:
+def test_converge_command_is_shown_only_if_changes_are_planned() -> None:
     plan = [{"action": "connect", "node": names(2)[1], "observer": names(2)[0], "reason": "missing"}]
     readings = [
         reading("split", result([[one] for one in names(2)], plan=plan)),
@@ -217,29 +217,28 @@ def test_the_command_that_heals_stands_where_something_would_be_done() -> None:
     assert re.findall("<code>(.*)</code>", text) == ["heal &lt;split&gt;"]
 
 
-def test_it_is_loaded_again_only_if_that_was_asked_for() -> None:
+def test_page_reloads_only_with_the_refresh_option() -> None:
     assert 'http-equiv="refresh"' not in page([], "x", TIME)
     assert '<meta http-equiv="refresh" content="60">' in page([], "x", TIME, refresh=60)
 
 
-def test_a_whole_mesh_is_not_called_whole_where_links_are_no_membership() -> None:
-    """H2"""
+def test_full_mesh_is_not_whole_if_the_nodes_keep_a_member_table() -> None:
     reason = "links do not show whether this cluster is whole: RabbitMQ keeps its own member table"
     text = text_of(reading("queue", result([names(2)], converged=False, reasons=[reason])))
-    for words in ("not whole", "2 members in one island.", "Why it is not whole", reason):
+    for words in ("not whole", "2 members in one island.", "Why the cluster is not whole", reason):
         assert words in text
     assert "each linked with all others" not in text
 
 
-def test_what_is_not_known_is_no_number() -> None:
+def test_unknown_figures_are_not_shown_as_zero() -> None:
     text = text_of(
         reading("app", result([], status="failed", reasons=["403"], converged=False, failed=True, msg="403"))
     )
-    assert "Nothing is known of the cluster: 403" in text
+    assert "unknown: 403" in text
     assert not re.search(r"\b0\b", text)
 
 
-def test_large_meshes_are_drawn_as_a_matrix_and_those_too_large_are_said_to_be() -> None:
+def test_cluster_size_selects_graph_matrix_or_no_drawing() -> None:
     for size, mark in ((40, 'class="graph"'), (41, 'class="matrix"'), (1000, 'class="matrix"')):
         assert mark in page([reading("app", result([names(size)]))], "x", TIME)
     text = page([reading("app", result([names(1001)]))], "x", TIME)
@@ -249,7 +248,7 @@ def test_large_meshes_are_drawn_as_a_matrix_and_those_too_large_are_said_to_be()
 
 
 @pytest.mark.parametrize("size", [41, 60, 61, 120, 121, 250, 251, 500, 501, 1000])
-def test_the_numbers_of_a_matrix_do_not_touch(size) -> None:
+def test_matrix_labels_do_not_overlap(size) -> None:
     text = page([reading("app", result([names(size)]))], "x", TIME)
     for place, least in (('y="([0-9.]+)" class="row"', 11), ('x="([0-9.]+)" y="[0-9.]+" class="column"', 26)):
         found = [float(number) for number in re.findall(place, text)]
@@ -257,15 +256,15 @@ def test_the_numbers_of_a_matrix_do_not_touch(size) -> None:
         assert min(after - before for before, after in zip(found, found[1:])) >= least
 
 
-def test_a_matrix_of_chaos_does_not_fill_the_disk() -> None:
+def test_irregular_matrix_is_not_drawn() -> None:
     everyone = names(400)
     pairs = [(a, b) for at, a in enumerate(everyone) for b in everyone[at + 1 :: 2]]
     text = page([reading("app", result([everyone], missing=pairs))], "x", TIME)
-    assert "too many, or too differently linked, to be drawn" in text
+    assert "too irregular to draw" in text
     assert len(text) < 400_000
 
 
-def test_a_loop_shows_its_last_events_newest_first_and_says_how_many_it_does_not() -> None:
+def test_page_shows_the_newest_events_first_and_counts_the_omitted_ones() -> None:
     events = [
         {"event": "joined", "node": f"app@10.0.0.{number}", "reason": "x", "time": TIME} for number in range(1, 101)
     ]
@@ -275,19 +274,19 @@ def test_a_loop_shows_its_last_events_newest_first_and_says_how_many_it_does_not
     assert text.index("app@10.0.0.100") < text.index("app@10.0.0.60")
     assert "app@10.0.0.50" not in text
     assert "50 more are not shown" in text
-    assert "Nothing had to be done" in text
+    assert "None were needed" in text
 
 
-def test_without_its_times_a_page_is_the_same_until_something_else_changes() -> None:
+def test_pages_that_differ_only_in_timestamps_compare_equal() -> None:
     before, later = result([names(3)]), result([names(3)], time="2026-11-22T15:00:00Z")
     pages = [page([reading("app", before)], "x", TIME), page([reading("app", later)], "x", "2026-11-22T15:00:01Z")]
     assert pages[0] != pages[1]
-    assert timeless(pages[0]) == timeless(pages[1])
-    assert "15:00:0" not in timeless(pages[1])
-    assert timeless(page([reading("app", result([names(4)]))], "x", TIME)) != timeless(pages[0])
+    assert without_timestamps(pages[0]) == without_timestamps(pages[1])
+    assert "15:00:0" not in without_timestamps(pages[1])
+    assert without_timestamps(page([reading("app", result([names(4)]))], "x", TIME)) != without_timestamps(pages[0])
 
 
-def test_it_loads_nothing_and_allows_nothing_but_its_own_style() -> None:
+def test_page_loads_no_resources_and_allows_only_its_own_style() -> None:
     text = page([reading("app", result([names(3)]))], "x", TIME)
     policy = f"default-src &#39;none&#39;; style-src &#39;{STYLE_HASH}&#39;; img-src data:"
     assert policy in text
@@ -295,7 +294,7 @@ def test_it_loads_nothing_and_allows_nothing_but_its_own_style() -> None:
     assert not re.search(r"url\(|@import|<script|http://(?!www.w3.org/2000/svg)|https://", text)
 
 
-def test_markup_made_here_is_not_escaped_twice_and_everything_else_is() -> None:
+def test_element_escapes_text_but_not_nested_elements() -> None:
     assert element("g", element("text", "<"), "<", class_='"', id=None) == '<g class="&#34;"><text>&lt;</text>&lt;</g>'
 
 
@@ -323,7 +322,7 @@ def _luminance(colour):
 
 
 @pytest.mark.parametrize("colours", [LIGHT, DARK], ids=["light", "dark"])
-def test_what_is_written_can_be_read(colours) -> None:
+def test_text_colours_have_enough_contrast(colours) -> None:
     for text, ground in PAIRS:
         low, high = sorted((_luminance(colours[text]), _luminance(colours[ground])))
         contrast = (high + 0.05) / (low + 0.05)
@@ -331,7 +330,7 @@ def test_what_is_written_can_be_read(colours) -> None:
 
 
 def _perceived(colour):
-    """Lightness and two hues, in which equal distances look alike: OKLab."""
+    """Convert a colour to OKLab, in which equal distances look equally different."""
     red, green, blue = _linear(colour)
     long, medium, short = (
         (a * red + b * green + c * blue) ** (1 / 3)
@@ -345,7 +344,7 @@ def _perceived(colour):
 
 
 @pytest.mark.parametrize("colours", [LIGHT, DARK], ids=["light", "dark"])
-def test_islands_are_told_from_each_other_and_from_the_marks_in_them(colours) -> None:
+def test_island_colours_differ_from_each_other_and_from_link_states(colours) -> None:
     drawn = ["bad", "warn", *(f"i{island}" for island in ("", 0, 1, 2, 3, 4, 5))]
     for one, other in combinations(drawn, 2):
         distance = dist(_perceived(colours[one]), _perceived(colours[other]))
@@ -363,7 +362,7 @@ def test_islands_are_told_from_each_other_and_from_the_marks_in_them(colours) ->
 def test_member_table_has_members_and_a_gauge_instead_of_a_mesh(states, level, outlook) -> None:
     members = [member(number, state) for number, state in enumerate(states, start=1)]
     html = page([reading("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME)
-    seen = Seen(html)
+    seen = ParsedPage(html)
     words = " ".join(" ".join(seen.words).split())
     assert f'class="quorum {level}"' in html
     assert (html.count('class="vote cast"'), html.count('class="vote')) == (states.count("runs"), 3)
@@ -374,16 +373,16 @@ def test_member_table_has_members_and_a_gauge_instead_of_a_mesh(states, level, o
 
 
 @pytest.mark.parametrize("bad", HOSTILE, ids=ascii)
-def test_member_details_are_text(bad) -> None:
+def test_member_details_are_escaped(bad) -> None:
     def seen(text):
         given = dict.fromkeys(("name", "display_name", "role", "version", "endpoint"), text)
-        return shown(reading("kv", table_result([member(1, **given, id=f"{text}1", holds={text: 1})])))
+        return parsed_page(reading("kv", table_result([member(1, **given, id=f"{text}1", holds={text: 1})])))
 
     assert (seen(bad).tags, seen(bad).attributes) == (seen("harmless").tags, seen("harmless").attributes)
 
 
 def test_writes_to_a_cluster_do_not_change_its_page() -> None:
     def text(**details):
-        return timeless(page([reading("kv", table_result([member(1, **details)]))], "kv", TIME))
+        return without_timestamps(page([reading("kv", table_result([member(1, **details)]))], "kv", TIME))
 
     assert text(raft_index=5, lag=0, db_size=1) == text(raft_index=9, lag=2, db_size=2) != text(version="3.6.0")

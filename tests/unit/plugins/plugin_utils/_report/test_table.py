@@ -1,15 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The table on the terminal: a row a topology, and one cause told once."""
+"""Tests for the terminal table of topologies and the details below it."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import left_out
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import describe_reason
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -29,13 +30,13 @@ def test_a_healthy_topology_is_one_row() -> None:
     ]
 
 
-def test_topologies_are_in_natural_order_and_columns_are_as_wide_as_their_longest() -> None:
+def test_rows_are_sorted_naturally_and_columns_are_aligned() -> None:
     shown = lines(*(reading(name, result([NAMES])) for name in ("web10", "web9", "a-long-name")))
     assert [line.split()[0] for line in shown] == ["TOPOLOGY", "a-long-name", "web9", "web10"]
     assert {line.index("whole") for line in shown[1:]} == {shown[0].index("VERDICT")}
 
 
-def test_what_was_done_is_named() -> None:
+def test_table_lists_connected_and_pruned_nodes() -> None:
     done = result([NAMES], connected=[{"node": NAMES[1]}, {"node": NAMES[0]}], pruned=[{"node": "gone"}])
     row, *below = lines(reading("chat", done))[1:]
     assert row.endswith("connected 2, pruned 1")
@@ -45,14 +46,14 @@ def test_what_was_done_is_named() -> None:
     assert below[1] == "  chat: would prune gone"
 
 
-def test_a_failure_of_several_lines_is_one_sentence() -> None:
+def test_multiline_failure_is_shown_on_one_line() -> None:
     failed = {"failed": True, "msg": "these variables are unknown\ntopology_polcy: did you mean topology_policy?"}
     assert lines(reading("chat", failed))[2:] == [
         "  chat: these variables are unknown; topology_polcy: did you mean topology_policy?"
     ]
 
 
-def test_a_plan_says_what_would_be_done() -> None:
+def test_table_lists_planned_actions() -> None:
     plan = [{"action": "connect", "node": NAMES[3], "observer": NAMES[0], "reason": "island"}]
     assert lines(reading("chat", result([NAMES[:3], NAMES[3:]], plan=plan)))[1:] == [
         "chat      split      3/4        2            0        0  -",
@@ -60,7 +61,7 @@ def test_a_plan_says_what_would_be_done() -> None:
     ]
 
 
-def test_one_cause_is_told_once_with_its_nodes() -> None:
+def test_nodes_with_the_same_cause_share_one_line() -> None:
     everyone = names(40)
     silent = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in everyone[1:]}
     refused = [{"action": "prune", "node": f"old{number}", "reason": "max_prune"} for number in (10, 9)]
@@ -68,20 +69,20 @@ def test_one_cause_is_told_once_with_its_nodes() -> None:
     assert below == [
         "  chat: no answer from app@10.0.0.2, app@10.0.0.3, app@10.0.0.4, app@10.0.0.5, app@10.0.0.6 and 34 more: "
         "no epmd on …:4369: Connection refused",
-        "  chat: refused to prune old9, old10: max_prune: too many nodes would go at once, so none goes",
+        f"  chat: refused to prune old9, old10: {describe_reason('max_prune')}",
     ]
 
 
-def test_it_says_since_when_a_member_is_missing_and_who_changes_the_cluster() -> None:
+def test_table_shows_absence_time_and_lock_holder() -> None:
     refused = [{"node": NAMES[2], "action": "prune", "reason": "not_yet"}]
     memory = {"missing": {NAMES[2]: "2026-11-22T14:02:00Z"}}
     changing = "process 4711 on control (started at 2026-11-22 14:03 UTC)"
     shown = lines(reading("chat", result([NAMES], refused=refused, memory=memory, changing=changing)))
-    assert f"  chat: changed right now by {changing}" in shown
+    assert f"  chat: being changed by {changing}" in shown
     assert shown[-1].endswith("(policy.absent_for) (missing since 2026-11-22 14:02:00 UTC)")
 
 
-def test_a_cause_that_a_line_tells_is_not_told_by_others() -> None:
+def test_cause_is_not_repeated_in_other_lines() -> None:
     silent = dict.fromkeys(NAMES, "Connection refused")
     refused = [{"node": name, "action": "connect", "reason": "no_answer"} for name in NAMES]
     failed: dict[str, Any] = {"failed": True, "msg": "none of the 3 desired nodes answered: Connection refused"}
@@ -90,7 +91,7 @@ def test_a_cause_that_a_line_tells_is_not_told_by_others() -> None:
     assert len(details) == 1, details
 
 
-def test_what_is_not_known_is_no_number() -> None:
+def test_unknown_figures_are_shown_as_dashes() -> None:
     failed = result(
         [], verdict="discovery_failed", status="failed", failed=True, msg="topology 'chat': 403", reasons=["403"]
     )
@@ -100,16 +101,16 @@ def test_what_is_not_known_is_no_number() -> None:
     ]
 
 
-def test_a_failure_that_its_task_set_aside_is_one_here() -> None:
-    set_aside = result([NAMES], msg="topology 'chat': interrupted", failed=False, failed_when_result=False)
-    assert lines(reading("chat", set_aside))[2:] == ["  chat: interrupted"]
+def test_failure_suppressed_by_failed_when_is_still_shown() -> None:
+    suppressed = result([NAMES], msg="topology 'chat': interrupted", failed=False, failed_when_result=False)
+    assert lines(reading("chat", suppressed))[2:] == ["  chat: interrupted"]
     crashed = {"failed": False, "failed_when_result": False, "failed_when_suppressed_exception": "(no traceback)"}
     assert lines(reading("chat", crashed))[2:] == ["  chat: the run failed without a reason"]
     worked = result([NAMES], failed=False, failed_when_result=False)
     assert len(lines(reading("chat", worked))) == 2
 
 
-def test_reasons_are_bounded() -> None:
+def test_reasons_beyond_the_limit_become_a_warning() -> None:
     partial = result(
         [NAMES], verdict="not_whole", status="partial", reasons=[f"pod {n} has no address" for n in range(9)]
     )
@@ -117,13 +118,13 @@ def test_reasons_are_bounded() -> None:
     assert below == [
         "  chat: the discovery is partial: pod 0 has no address",
         *(f"  chat: pod {n} has no address" for n in (1, 2)),
-        "  chat: and 6 reasons more",
+        "  chat: and 6 more reasons",
     ]
-    (warning,) = left_out(reading("chat", partial), " ".join(below))
+    (warning,) = omitted_findings(reading("chat", partial), " ".join(below))
     assert warning == f"topology 'chat': {'; '.join(partial['reasons'][3:])}"
 
 
-def test_a_name_stays_whole_where_lines_are_wrapped() -> None:
+def test_wrapping_does_not_split_node_names() -> None:
     silent = dict.fromkeys(names(40), "a reason that is rather long, and that has to be wrapped on a small terminal")
     shown = lines(reading("chat", result([], desired=names(40), unreachable=silent)), width=60)[2:]
     assert max(map(len, shown)) <= 60
@@ -132,6 +133,6 @@ def test_a_name_stays_whole_where_lines_are_wrapped() -> None:
 
 
 @given(st.text(), st.text())
-def test_no_text_from_outside_controls_the_terminal(name, reason) -> None:
+def test_untrusted_text_cannot_emit_control_characters(name, reason) -> None:
     hostile = reading(f"a\x1b[2J{name}", result([NAMES], unreachable={f"x\r{name}": f"\x1b]0;{reason}"}))
     assert all(text.isprintable() for text in lines(hostile))

@@ -1,16 +1,16 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The world of the demo: real Erlang nodes and a real DNS server on loopback, in the hands of one supervisor.
+"""The demo's sandbox: real Erlang nodes and a real DNS server on loopback addresses, run by one supervisor process.
 
-    world.py start                               starts it all and prints where it is, as JSON
-    world.py tell DIRECTORY start_node           one more node; prints its name
-    world.py tell DIRECTORY publish NAME ...     DNS lists exactly these nodes
-    world.py tell DIRECTORY ask                  what each node itself says: its peers, and whom it lost
-    world.py tell DIRECTORY stop                 ends it all
+    sandbox.py start                             start everything, and print the addresses as JSON
+    sandbox.py send DIRECTORY start_node         start another node, and print its name
+    sandbox.py send DIRECTORY publish NAME ...   make DNS list exactly these nodes
+    sandbox.py send DIRECTORY links              print each node's current and lost peers
+    sandbox.py send DIRECTORY stop               stop everything
 
-The supervisor ends whatever it started, and removes its directory, when it is told to stop, when the ansible-playbook
-that started it is gone for whatever reason, or when its time is up.
+The supervisor stops its processes and removes its directory on the command ``stop``, when the ansible-playbook that
+started it exits, or after ``LIFETIME`` seconds.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ START_TIMEOUT = 60.0
 BASENAME = "app"
 
 
-class World:
+class Sandbox:
     """Owns the nodes, the DNS server and the directory that holds their files."""
 
     def __init__(self, directory: Path) -> None:
@@ -50,7 +50,7 @@ class World:
         self.nameserver = NameServer(directory, f"{self.block}.1")
 
     def start(self) -> dict[str, Any]:
-        """Everything runs when this returns; what it returns is what a topology needs to know."""
+        """Start the nodes and the DNS server, and return the settings that a topology needs to reach them."""
         self.nameserver.start()
         for _node in range(NODES):
             self._launch()
@@ -76,13 +76,13 @@ class World:
     def publish(self, *names: str) -> None:
         self.nameserver.publish([self.nodes[name].address for name in names])
 
-    def ask(self) -> dict[str, dict[str, list[str]]]:
-        return {name: node.says() for name, node in self.nodes.items()}
+    def links(self) -> dict[str, dict[str, list[str]]]:
+        return {name: node.links() for name, node in self.nodes.items()}
 
-    def end(self) -> None:
+    def stop(self) -> None:
         for node in self.nodes.values():
-            node.end()
-        self.nameserver.end()
+            node.stop()
+        self.nameserver.stop()
 
     def _launch(self) -> Node:
         address = f"{self.block}.{len(self.nodes) + 1}"
@@ -92,9 +92,9 @@ class World:
 
 
 def supervise(playbook: int, directory: Path) -> None:
-    """Start the world, say where it is, and serve requests until there is a reason to end.
+    """Start the sandbox, print its settings, and serve commands until it is time to stop.
 
-    :param playbook: a descriptor of the ansible-playbook process (``pidfd``), readable once that process is gone.
+    :param playbook: a ``pidfd`` of the ansible-playbook process, which becomes readable when that process exits.
     """
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -102,13 +102,13 @@ def supervise(playbook: int, directory: Path) -> None:
     deadline = time.monotonic() + LIFETIME
     with contextlib.ExitStack() as stack:
         stack.callback(shutil.rmtree, directory, ignore_errors=True)
-        world = World(directory)
-        stack.callback(world.end)
+        sandbox = Sandbox(directory)
+        stack.callback(sandbox.stop)
         listener = stack.enter_context(socket.socket(socket.AF_UNIX))
         listener.bind("control")
         listener.listen()
         try:
-            _report(world)
+            _start_and_announce(sandbox)
         except (OSError, RuntimeError) as error:
             sys.exit(str(error))
         while True:
@@ -116,10 +116,10 @@ def supervise(playbook: int, directory: Path) -> None:
             if not readable or playbook in readable:
                 return
             with listener.accept()[0] as connection:
-                verb, answer = _answer(world, connection)
+                verb, answer = _handle_command(sandbox, connection)
                 if verb == "stop":
                     stack.close()
-                # Only now, so that whoever said stop knows that it is done.
+                # Reply only now, so that the sender of "stop" knows that everything has stopped.
                 with contextlib.suppress(OSError):
                     connection.sendall(json.dumps(answer).encode())
                 if verb == "stop":
@@ -127,7 +127,7 @@ def supervise(playbook: int, directory: Path) -> None:
 
 
 def start() -> None:
-    """Start a supervisor and wait for what it reports, a world or an error."""
+    """Start the supervisor, and print the sandbox settings or the error that it reports."""
     playbook = os.pidfd_open(_playbook_pid())
     directory = tempfile.mkdtemp(prefix="selfheal-demo-")
     supervisor = subprocess.Popen(
@@ -145,12 +145,12 @@ def start() -> None:
     print(report, end="")
 
 
-def tell(directory: str, verb: str, *arguments: str) -> None:
-    # A path below the temporary directory may be too long for a socket's address, a relative one is not.
+def send(directory: str, verb: str, *arguments: str) -> None:
+    # The absolute path may be too long for a Unix socket address, so use a relative path.
     try:
         os.chdir(directory)
     except FileNotFoundError:
-        sys.exit(f"the nodes are gone: they live for {LIFETIME:g} s at most")
+        sys.exit(f"The demo's nodes have stopped. They run for at most {LIFETIME:g} s.")
     with socket.socket(socket.AF_UNIX) as connection:
         connection.settimeout(START_TIMEOUT)
         connection.connect("control")
@@ -162,14 +162,14 @@ def tell(directory: str, verb: str, *arguments: str) -> None:
     print(json.dumps(answer["result"]))
 
 
-def _answer(world: World, connection: socket.socket) -> tuple[str, dict[str, Any]]:
+def _handle_command(sandbox: Sandbox, connection: socket.socket) -> tuple[str, dict[str, Any]]:
     connection.settimeout(5)
     try:
         verb, *arguments = json.loads(connection.makefile("rb").read())
         verbs: dict[str, Callable[..., Any]] = {
-            "start_node": world.start_node,
-            "publish": world.publish,
-            "ask": world.ask,
+            "start_node": sandbox.start_node,
+            "publish": sandbox.publish,
+            "links": sandbox.links,
             "stop": lambda: None,
         }
         return verb, {"result": verbs[verb](*arguments)}
@@ -177,16 +177,16 @@ def _answer(world: World, connection: socket.socket) -> tuple[str, dict[str, Any
         return "", {"error": f"{type(error).__name__}: {error}"}
 
 
-def _report(world: World) -> None:
-    """Print the world, and let go of the pipe: whoever reads it waits for its end."""
-    print(json.dumps(world.start()), flush=True)
+def _start_and_announce(sandbox: Sandbox) -> None:
+    """Start the sandbox, print its settings, and close the output pipe, because the reader may wait for its end."""
+    print(json.dumps(sandbox.start()), flush=True)
     with open(os.devnull, "wb") as nowhere:
         os.dup2(nowhere.fileno(), 1)
         os.dup2(nowhere.fileno(), 2)
 
 
 def _playbook_pid() -> int:
-    """The outermost ancestor that is an ansible-playbook: nearer ones are its workers."""
+    """Return the PID of the outermost ansible-playbook ancestor. The nearer ones are its workers."""
     pid, found = os.getpid(), 0
     while pid > 1:
         pid = int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
@@ -194,12 +194,12 @@ def _playbook_pid() -> int:
         if any(os.path.basename(part) == b"ansible-playbook" for part in command[:3]):
             found = pid
     if not found:
-        sys.exit("this is a part of the playbook selfheal.cluster.demo and runs below an ansible-playbook only")
+        sys.exit("This script must be started by the playbook selfheal.cluster.demo.")
     return found
 
 
 def _free_block() -> tuple[str, int]:
-    """Three bytes of a loopback network, and a port that is free on each address of it that the demo may use."""
+    """Return the first three bytes of a loopback network, and a port that is free on all the demo's addresses in it."""
     for last in range(1, 255):
         block = f"127.77.{last}"
         with contextlib.ExitStack() as stack:
@@ -220,7 +220,7 @@ if __name__ == "__main__":
         start()
     elif sys.argv[1:2] == ["supervise"]:
         supervise(int(sys.argv[2]), Path(sys.argv[3]))
-    elif sys.argv[1:2] == ["tell"]:
-        tell(*sys.argv[2:])
+    elif sys.argv[1:2] == ["send"]:
+        send(*sys.argv[2:])
     else:
         sys.exit(__doc__)

@@ -6,7 +6,7 @@
   ansible.builtin.systemd_service:
     name: "{{ item }}"
     enabled: false
-    state: "{{ 'stopped' if __schedule_seen.runs else omit }}"
+    state: "{{ 'stopped' if __schedule_facts.runs else omit }}"
   environment:
-    SYSTEMD_OFFLINE: "{{ '0' if __schedule_seen.runs else '1' }}"
-  loop: "{{ __schedule_ending }}"
+    SYSTEMD_OFFLINE: "{{ '0' if __schedule_facts.runs else '1' }}"
+  loop: "{{ __schedule_units_to_stop }}"

@@ -2,17 +2,17 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
-# Tell the role what the host has: a line KEY=VALUE for each thing, with some keys more than once. It only reads.
-# Usage: sh -c "$(cat look.sh)" sh ANSIBLE_PLAYBOOK MARKER DIRECTORY HOME NAME PLACE...
-#   ANSIBLE_PLAYBOOK  the command, or the path of it
-#   MARKER            the line that each file of the role has
-#   DIRECTORY, HOME   what this schedule owns, each in a directory of all schedules
-#   NAME              of the schedule
-#   PLACE...          the files that another schedule, or somebody else, may have made
+# Print the facts that the role needs about this host as KEY=VALUE lines. A key may repeat. Nothing is changed.
+# Usage: sh -c "$(cat probe.sh)" sh ANSIBLE_PLAYBOOK MARKER DIRECTORY HOME NAME PATH...
+#   ANSIBLE_PLAYBOOK  the name or path of the ansible-playbook command
+#   MARKER            the line that marks a file as created by the role
+#   DIRECTORY, HOME   this schedule's directories; their parent directories are shared by all schedules
+#   NAME              the name of the schedule
+#   PATH...           the unit and cron files to classify as "own" or "foreign"
 ansible_playbook=$1 marker=$2 directory=$3 home=$4 name=$5
 shift 5
 
-entries() { # The names in a directory, hidden ones as well
+entries() { # Print the names in a directory, including hidden ones
     for entry in "$1"/* "$1"/.[!.]* "$1"/..?*; do
         if [ -e "$entry" ] || [ -L "$entry" ]; then
             printf '%s\n' "${entry##*/}"
@@ -35,7 +35,7 @@ if [ ! -d /etc/cron.d ]; then
     echo "lacks=the directory /etc/cron.d"
 fi
 
-# The command itself, the file that it leads to, and the interpreter of that one
+# The command, its symlink target, and that file's interpreter
 program=$(command -v "$ansible_playbook") || program=
 {
     printf '%s\n' "$program"
@@ -44,20 +44,20 @@ program=$(command -v "$ansible_playbook") || program=
     fi
 } | sed -n 's|^/|programs=/|p'
 
-for place; do
-    if [ ! -e "$place" ]; then
+for path; do
+    if [ ! -e "$path" ]; then
         continue
-    elif grep -qxF "$marker" "$place"; then
-        printf 'own=%s\n' "$place"
+    elif grep -qxF "$marker" "$path"; then
+        printf 'own=%s\n' "$path"
     else
-        printf 'strange=%s\n' "$place"
+        printf 'foreign=%s\n' "$path"
     fi
 done
 if [ -d "$home" ]; then
     stat -c owner=%U "$home"
 fi
 if [ -d /run/systemd/system ]; then
-    # What a run of the role that was interrupted has written: units that systemd has not read, and files that are newer than a loop
+    # Detect an interrupted run of the role: units that systemd has not reloaded, and files newer than the running loop
     systemctl show --property=NeedDaemonReload "$name.service" "$name.timer" | sed -n 's/^NeedDaemonReload=yes$/outdated=units/p' | sort -u
     started=/run/credentials/$name.service
     if [ -d "$started" ] && [ -n "$(find "$directory" -newer "$started" 2>/dev/null)" ]; then
@@ -65,10 +65,10 @@ if [ -d /run/systemd/system ]; then
     fi
 fi
 entries "$directory" | sed 's/^/files=/'
-for place in "${directory%/*}" "${home%/*}"; do
-    # Whether there is this schedule and no other
-    if [ "$(entries "$place")" = "$name" ]; then
-        printf 'last=%s\n' "$place"
+for path in "${directory%/*}" "${home%/*}"; do
+    # Report a shared directory that contains only this schedule
+    if [ "$(entries "$path")" = "$name" ]; then
+        printf 'last=%s\n' "$path"
     fi
 done
 true

@@ -1,0 +1,74 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests for ``probe.sh``, which gathers facts about a host for the role ``schedule``."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+from pathlib import Path
+
+ROLE = Path(__file__).parents[3] / "roles" / "schedule"
+SCRIPT = ROLE / "files" / "host" / "probe.sh"
+LISTED = re.search(r"dict\(\[(.*)\] \| product", (ROLE / "vars" / "main.yml").read_text())
+KEYS = set(re.findall(r"'([a-z]+)'", LISTED[1] if LISTED else ""))
+"""The keys that the role reads."""
+MARKER = "# Made by the role."
+
+
+def probe(command: str | Path, directory: Path, home: Path, *paths: Path) -> dict[str, list[str]]:
+    arguments = [command, MARKER, directory, home, directory.name, *paths]
+    done = subprocess.run(
+        ["sh", "-c", SCRIPT.read_text(), "sh", *map(str, arguments)], capture_output=True, text=True, check=True
+    )
+    facts: dict[str, list[str]] = {}
+    for line in done.stdout.splitlines():
+        key, value = line.split("=", 1)
+        facts.setdefault(key, []).append(value)
+    assert set(facts) <= KEYS
+    return facts
+
+
+def test_host_without_a_schedule_reports_no_files(tmp_path: Path) -> None:
+    facts = probe("no-such-command", tmp_path / "etc" / "app", tmp_path / "var" / "app", tmp_path / "app.service")
+    assert facts["user"] == [str(os.getuid())]
+    assert not {"programs", "own", "foreign", "files", "last"} & set(facts)
+
+
+def test_command_is_resolved_to_its_file_and_interpreter(tmp_path: Path) -> None:
+    interpreter = tmp_path / "python3.99"
+    interpreter.touch()
+    (tmp_path / "python3").symlink_to(interpreter)
+    file = tmp_path / "ansible=playbook"
+    file.write_text(f"#! {tmp_path}/python3 -I\n")
+    file.chmod(0o755)
+    link = tmp_path / "ansible-playbook"
+    link.symlink_to(file)
+    assert probe(link, tmp_path / "a", tmp_path / "b")["programs"] == [str(link), str(file), str(interpreter)]
+
+
+def test_files_are_classified_as_own_or_foreign_by_the_marker(tmp_path: Path) -> None:
+    own, foreign = tmp_path / "of the role.service", tmp_path / "not ours.timer"
+    own.write_text(f"[Unit]\n{MARKER}\n")
+    foreign.write_text(f"[Unit]\n{MARKER} Or not\n")
+    facts = probe("sh", tmp_path / "a", tmp_path / "b", own, foreign, tmp_path / "missing")
+    assert (facts["own"], facts["foreign"]) == ([str(own)], [str(foreign)])
+
+
+def test_shared_directory_is_reported_only_for_the_last_schedule(tmp_path: Path) -> None:
+    directory, home = tmp_path / "etc" / "app", tmp_path / "var" / "app"
+    directory.mkdir(parents=True)
+    (directory / ".hidden.secret").touch()
+    (directory / "app.cluster.yml").symlink_to("nowhere")
+    home.parent.mkdir()
+    # An empty shared directory may belong to something else
+    assert probe("sh", directory, home)["last"] == [str(directory.parent)]
+    home.mkdir()
+    facts = probe("sh", directory, home)
+    assert sorted(facts["files"]) == [".hidden.secret", "app.cluster.yml"]
+    assert facts["last"] == [str(directory.parent), str(home.parent)]
+    (directory.parent / "app2").mkdir()
+    (home.parent / ".x").touch()
+    assert "last" not in probe("sh", directory, home)
