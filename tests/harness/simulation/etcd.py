@@ -63,7 +63,7 @@ class SimulatedEtcd(SimulatedTable):
     driver_name = "etcd"
 
     def __init__(self, seed: int, state_directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-        super().__init__(seed, state_directory)
+        super().__init__(seed, state_directory, monkeypatch)
         self.uses_host_names = self.rng.random() < 0.5
         self.servers: list[Server] = []
         self.members: dict[int, Member] = {}
@@ -98,11 +98,17 @@ class SimulatedEtcd(SimulatedTable):
     def faults(self) -> Sequence[Callable[[], str]]:
         on_listed = (self.kill, self.wipe, self.cut_off, self.unlist, self.replace, self.delete_host)
         return [
-            *(lambda fault=fault: fault(self.rng.choice(self.listed)) for fault in on_listed),
-            *[self.list_new_server] * 2,
+            *(lambda fault=fault: fault(self._random_server()) for fault in on_listed),
+            self.list_new_server,
+            self.start_learner,
+            self.start_learner,
             self.add_by_hand,
             self.lose_next_reply,
         ]
+
+    def _random_server(self) -> Server:
+        """Prefer the newest server, which is often in the middle of joining."""
+        return self.listed[-1] if self.rng.random() < 0.4 else self.rng.choice(self.listed)
 
     def new_server(self) -> Server:
         name, address = f"kv{len(self.servers) + 1}", f"192.0.2.{len(self.servers) + 1}"
@@ -124,6 +130,11 @@ class SimulatedEtcd(SimulatedTable):
     def list_new_server(self) -> str:
         self.listed.append(self.new_server())
         return f"list {self.listed[-1].name}"
+
+    def start_learner(self) -> str:
+        """List a new server, let a run add it, and start it. No run has promoted it yet."""
+        self.history.append(self.list_new_server())
+        return ", ".join(self.start_added(self.run()))
 
     def unlist(self, server: Server) -> str:
         if len(self.listed) == 1:

@@ -10,13 +10,16 @@ runs reach ``whole``. The only help allowed is a remedy that a run states in its
 from __future__ import annotations
 
 import asyncio
+import itertools
 import random
+import socket
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
@@ -47,7 +50,8 @@ class SimulatedTable(ABC):
 
     driver_name: str
 
-    def __init__(self, seed: int, state_directory: Path) -> None:
+    def __init__(self, seed: int, state_directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        monkeypatch.setattr(socket.socket, "connect", lambda *_arguments: pytest.fail("a real connection was opened"))
         self.rng = random.Random(seed)
         self.history: list[str] = []
         self.policy: dict[str, Any] = {"absent_for": self.rng.choice((0, 0, 180))}
@@ -118,26 +122,28 @@ class SimulatedTable(ABC):
                 if self.rng.random() < 0.7:
                     self.history += self.start_added(result)
 
-    def liveness_problem(self) -> str:
-        """Run until the verdict is ``whole``. Return why it is never reached or is untrue, or else ``""``."""
-        before = None
+    def run_until_whole(self) -> None:
+        """Run, and follow the advice of runs that make no progress. Assert that this ends in a true ``whole``."""
+        refused_before = None
         for _run in range(_MOST_RUNS):
             result = self.run()
             if result["verdict"] == "whole":
-                return "" if self.is_whole() else self._report("the verdict whole is untrue", result)
+                assert self.is_whole(), "the verdict whole is untrue"
+                return
             self.history += self.start_added(result)
-            if not result["changed"] and result["refused"] == before:
-                self.history += (f"remedy: {one}" for message in result["warnings"] for one in self._remedies(message))
-            before = result["refused"]
-        return self._report(f"not whole after {_MOST_RUNS} runs", result)
+            if not result["changed"] and result["refused"] == refused_before:
+                for message in result["warnings"]:
+                    self.history += (f"remedy: {remedy}" for remedy in self.follow_advice(message))
+            refused_before = result["refused"]
+        raise AssertionError("\n".join([f"not whole after {_MOST_RUNS} runs", *result["warnings"]]))
 
-    def _remedies(self, message: str) -> Iterator[str]:
+    def follow_advice(self, message: str) -> Iterator[str]:
         for option, value in _POLICY_REMEDIES.items():
             if f"policy.{option}" in message and self.policy.get(option) != value:
                 self.policy[option] = value
                 yield f"set policy.{option} to {value}"
         yield from self.apply_remedies(message)
 
-    def _report(self, problem: str, result: Result) -> str:
-        history = [line for line, before in zip(self.history, ["", *self.history]) if line != before]
-        return "\n".join([problem, *history, *result["warnings"]])
+    def history_text(self) -> str:
+        """Return the history without repeated lines."""
+        return "\n".join(line for line, _repeats in itertools.groupby(self.history))

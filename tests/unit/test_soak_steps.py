@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of make soak: a seed determines them, and their printed form replays them."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.soak.steps import FIRST_SERVERS, RECOVER, SERVER_COUNTS, format_steps, generate_steps, parse_steps
+
+SEEDS = range(30)
+
+
+def test_seed_determines_the_steps() -> None:
+    assert generate_steps(1, 50, 5) == generate_steps(1, 50, 5) != generate_steps(2, 50, 5)
+
+
+def test_printed_steps_parse_to_the_same_steps() -> None:
+    for seed in SEEDS:
+        steps = generate_steps(seed, 50, 5)
+        assert parse_steps(format_steps(steps)) == steps
+        assert (len(steps), steps[-1].fault) == (50, RECOVER)
+
+
+def test_default_seeds_use_every_fault() -> None:
+    assert {step.fault for seed in range(1, 9) for step in generate_steps(seed, 25, 4)} == SERVER_COUNTS.keys()
+
+
+def test_faults_never_destroy_the_quorum_for_good() -> None:
+    for seed in SEEDS:
+        listed, destroyed = set(FIRST_SERVERS), 0
+        for fault, servers, *_controller in generate_steps(seed, 100, 5):
+            destroyed = 0 if fault == RECOVER else destroyed + (fault in ("wipe", "replace", "replace-host"))
+            listed -= {servers[0]} if fault in ("unlist", "replace", "replace-host") else set()
+            listed |= {servers[-1]} if fault in ("list", "replace", "replace-host") else set()
+            assert destroyed <= 1
+            assert 3 <= len(listed) <= 5
+
+
+@pytest.mark.parametrize("text", ["explode s1", "kill", "kill s1 s2", "kill etcd", "source s1", "kill s1 killed=prune"])
+def test_malformed_step_is_rejected(text: str) -> None:
+    with pytest.raises(ValueError, match=r"is not a step|float"):
+        parse_steps(text)
