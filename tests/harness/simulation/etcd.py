@@ -96,19 +96,17 @@ class SimulatedEtcd(SimulatedTable):
     # The faults.
 
     def faults(self) -> Sequence[Callable[[], str]]:
-        on_listed = (self.kill, self.wipe, self.cut_off, self.unlist, self.replace, self.delete_host)
         return [
-            *(lambda fault=fault: fault(self._random_server()) for fault in on_listed),
+            *[lambda: self._break(self.rng.choice(self.listed))] * 6,
+            *[self.break_learner] * 2,
             self.list_new_server,
-            self.start_learner,
-            self.start_learner,
             self.add_by_hand,
             self.lose_next_reply,
         ]
 
-    def _random_server(self) -> Server:
-        """Prefer the newest server, which is often in the middle of joining."""
-        return self.listed[-1] if self.rng.random() < 0.4 else self.rng.choice(self.listed)
+    def _break(self, server: Server) -> str:
+        faults = self.kill, self.wipe, self.cut_off, self.unlist, self.swap, self.replace, self.delete_host
+        return self.rng.choice(faults)(server)
 
     def new_server(self) -> Server:
         name, address = f"kv{len(self.servers) + 1}", f"192.0.2.{len(self.servers) + 1}"
@@ -131,16 +129,21 @@ class SimulatedEtcd(SimulatedTable):
         self.listed.append(self.new_server())
         return f"list {self.listed[-1].name}"
 
-    def start_learner(self) -> str:
-        """List a new server, let a run add it, and start it. No run has promoted it yet."""
+    def break_learner(self) -> str:
+        """List a new server, let a run add it, start it, and inject a fault before it is promoted."""
         self.history.append(self.list_new_server())
-        return ", ".join(self.start_added(self.run()))
+        self.history += self.start_added(self.run())
+        return self._break(self.listed[-1])
 
     def unlist(self, server: Server) -> str:
         if len(self.listed) == 1:
             return ""
         self.listed.remove(server)
         return f"unlist {server.name}"
+
+    def swap(self, server: Server) -> str:
+        """List a new server in place of one that keeps running."""
+        return self.unlist(server) and f"unlist {server.name}, {self.list_new_server()}"
 
     def replace(self, server: Server) -> str:
         return self.unlist(server) and f"unlist and {self.wipe(server)}, {self.list_new_server()}"
