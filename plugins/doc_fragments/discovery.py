@@ -198,8 +198,8 @@ options:
       nodes:
         description:
           - For V(static). Required. The list of nodes. Each entry is a name such as V(app@10.0.0.1), or a dictionary
-            with C(name) and optionally C(address), C(port), C(peer_port), C(state) and C(attributes). Only the drivers
-            for Erlang nodes need the C(@).
+            with C(name) and optionally C(address), C(port), C(peer_address), C(peer_port), C(state) and C(attributes).
+            Only the drivers for Erlang nodes need the C(@).
           - A name or an address may have a port, as in V(app@10.0.0.1:4371), V(10.0.0.1:2379), V([fd00::1]:2379) and
             V(https://kv1.example.net:2379). One string may hold several entries, separated by commas.
         type: list

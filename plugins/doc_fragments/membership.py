@@ -28,8 +28,8 @@ options:
         C(preset), C(timeout), C(tls) and C(transport).
       - V(ejabberd) takes C(cookie), C(cookie_file), C(epmd_port), C(node_name), C(parallel), C(port), C(timeout),
         C(tls) and C(transport).
-      - V(etcd) takes C(backup), C(backup_keep), C(backup_timeout), C(client_port), C(lost), C(password), C(peer_port),
-        C(timeout), C(tls) and C(username).
+      - V(etcd) takes C(backup), C(backup_keep), C(backup_timeout), C(client_port), C(lost), C(password),
+        C(peer_addresses), C(peer_port), C(timeout), C(tls), C(update_peer_urls) and C(username).
       - V(exec) takes C(down_path), C(format), C(parallel), C(path), C(reversible), C(timeout), C(transitive) and
         C(unsettled_path).
       - V(rabbitmq) takes C(cookie), C(cookie_file), C(epmd_port), C(grow), C(node_name), C(parallel), C(port),
@@ -96,6 +96,7 @@ options:
             does not verify that the data is lost.
           - If such a member is dead, it is removed even though the source lists its server, and the server is added
             again as a new member. Afterwards, delete the ID from this list.
+          - A member that another tool added and that has never started is removed too if its ID is in this list.
         type: list
         elements: str
       mesh_only:
@@ -131,6 +132,14 @@ options:
         description:
           - For V(etcd). The password of O(driver_config.username).
         type: str
+      peer_addresses:
+        description:
+          - For V(etcd). Where the other members reach a node, by the name of the node in the source. It is needed for a
+            new member if peers and clients use different networks, and it overrides the node's own C(peer_address).
+          - Each value is a host, C(host:port) or a URL, or a list of these. The default scheme is that of the other
+            members, and the default port is described at O(driver_config.peer_port).
+          - It is used when a member is added, and by O(driver_config.update_peer_urls).
+        type: dict
       peer_port:
         description:
           - For V(etcd). The port on which a new member will listen for its peers. It overrides the peer ports of the
@@ -216,6 +225,13 @@ options:
             those that Serf calls C(leaving). They are never pruned. A member that stays in transition for more than a
             few seconds is reported as refused with the reason C(unsteady).
         type: str
+      update_peer_urls:
+        description:
+          - For V(etcd). Whether to update the peer URL of a voting member that has moved to another address, so that
+            the other members can no longer connect to it. The default is V(false), which reports the command instead.
+          - The new URL comes from O(driver_config.peer_addresses), or else from the node's address if the member
+            advertises that address to clients.
+        type: bool
       username:
         description:
           - For V(etcd). The name of a user with the role C(root). It is needed if authentication is enabled.

@@ -6,12 +6,12 @@
 from __future__ import annotations
 
 import os
-from typing import AbstractSet, Any, Callable, Iterator, Mapping, NamedTuple, NoReturn, Optional
+from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Optional
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ._io.secrets import mask
-from ._model.endpoints import has_credentials
+from ._io.secrets import MASK, mask
+from ._model.endpoints import has_credentials, with_whole_passwords
 from ._model.errors import ClusterError, FailedWithResult, MissingLibraryError
 from ._model.results import Returned
 from ._model.suggestions import unknown_options
@@ -21,6 +21,7 @@ from ._results.findings import REPORTED_VARIABLE, without_findings
 
 DEBUG_VERBOSITY = 3
 """From this verbosity on (``-vvv``), a result has the key ``debug_log``."""
+_ENDPOINT_KEYS = ("config", "nodes", "name", "address", "peer_address", "driver_config", "policy", "protect")
 
 
 class Request(NamedTuple):
@@ -91,15 +92,17 @@ def hints_for(spec: Mapping[str, Any], given: Mapping[str, Any]) -> str:
     return "".join(hint for _option, hint in unknown_options(spec, given))
 
 
-def _with_credentials(value: Any) -> Iterator[str]:
-    """Yield each endpoint among the arguments that has a user name or a password."""
+def _without_credentials(value: Any) -> Any:
+    """Return the arguments with a mask for each endpoint that has a user name or a password."""
     if isinstance(value, Mapping):
-        keys = ("config", "nodes", "name", "address", "policy", "protect")
-        yield from _with_credentials([value.get(key) for key in keys])
-    elif isinstance(value, list):
-        yield from (text for item in value for text in _with_credentials(item))
-    elif isinstance(value, str) and has_credentials(value):
-        yield value
+        found = {key: _without_credentials(value[key]) for key in _ENDPOINT_KEYS if key in value}
+        by_node = value.get("peer_addresses")
+        if isinstance(by_node, Mapping):
+            found["peer_addresses"] = {name: _without_credentials(one) for name, one in by_node.items()}
+        return {**value, **found}
+    if isinstance(value, list):
+        return [_without_credentials(item) for item in with_whole_passwords(value)]
+    return MASK if isinstance(value, str) and has_credentials(value) else value
 
 
 class ClusterModule(AnsibleModule):
@@ -111,7 +114,7 @@ class ClusterModule(AnsibleModule):
 
     def fail_json(self, msg: str, **kwargs: Any) -> NoReturn:
         # Ansible may return the arguments with the failure.
-        self.params = mask(self.params, set(_with_credentials(self.params)))
+        self.params = _without_credentials(self.params)
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.
         super().fail_json(self.request.failure(f"{msg}{hints_for(self.argument_spec, self.params)}"), **kwargs)
 

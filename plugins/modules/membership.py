@@ -446,7 +446,8 @@ steps:
     operation:
       description:
         - The operation on the member table, or V(none) for a cluster whose membership consists of links.
-        - With etcd V(add_learner), V(promote) or V(remove). With RabbitMQ V(join), V(add_replica) or V(forget).
+        - With etcd V(add_learner), V(promote), V(update_peer_url) or V(remove). With RabbitMQ V(join), V(add_replica)
+          or V(forget).
         - V(add_learner) is V(pending) once the learner is in the member list. Until the learner starts, RV(refused)
           contains V(promote) with the reason V(awaiting_start).
       type: str

@@ -103,6 +103,10 @@ nodes:
       description: V(http) or V(https).
       returned: if the node was given as a URL
       type: str
+    peer_address:
+      description: The addresses at which the other members of an etcd cluster reach the node, separated by commas.
+      returned: if the source has it
+      type: str
     peer_port:
       description: The port on which the other members of an etcd cluster reach the node.
       returned: if the source has it

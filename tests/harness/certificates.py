@@ -57,16 +57,25 @@ class CertificateAuthority:
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         return context
 
-    def issue(self, *hosts: str, dns: Sequence[str] = (), expired: bool = False, passphrase: bytes = b"") -> Path:
+    def issue(
+        self,
+        *hosts: str,
+        dns: Sequence[str] = (),
+        expired: bool = False,
+        passphrase: bytes = b"",
+        common_name: bool = True,
+    ) -> Path:
         """Issue a certificate for these host names and addresses.
 
         :param dns: further names, added as DNS names even if they look like addresses.
         :param expired: make the certificate expire an hour ago.
         :param passphrase: encrypts the private key.
+        :param common_name: whether the subject has the first name as its common name.
         :returns: a PEM file with the certificate for these names and addresses, and its private key.
         """
         key = ec.generate_private_key(ec.SECP256R1())
-        subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, [*hosts, *dns][0])])
+        kind = NameOID.COMMON_NAME if common_name else NameOID.ORGANIZATION_NAME
+        subject = x509.Name([x509.NameAttribute(kind, [*hosts, *dns][0])])
         names = [*(_general_name(host) for host in hosts), *(x509.DNSName(name) for name in dns)]
         builder = self._builder(subject, key, expired).add_extension(x509.SubjectAlternativeName(names), critical=False)
         if self._key_identifiers:

@@ -1,26 +1,27 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real etcd members on loopback, each with an address and a data directory of its own, on etcd's own ports.
+"""Real etcd members on loopback, each with its own address and data directory, on etcd's usual ports.
 
     with etcds(3) as members:                     # kv1 … kv3, one cluster; with ``tls`` they serve clients by https
         members[0].call("cluster/member/list")["members"]
-        members[2].kill()                         # SIGKILL; start() goes on with the data that it has
-        newcomer = members.newcomer()             # kv4, which does not run
-        newcomer.start(joins=members[:3])         # once the cluster has it on its list
+        members[2].kill()                         # SIGKILL; start() restarts it with its data
+        newcomer = members.newcomer()             # kv4, which is not running
+        newcomer.start(joins=members[:3])         # once it has been added to the member list
 
-A member that is removed ends by itself.
+The process of a removed member exits.
 """
 
 from __future__ import annotations
 
 import http.client
 import json
+import os
 import shutil
 import signal
 import subprocess
 import urllib.request
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -34,7 +35,11 @@ CLIENT_PORT, PEER_PORT = 2379, 2380
 
 
 class Member:
-    """One etcd, which can be killed and started again."""
+    """One etcd process, which can be killed and started again.
+
+    ``options``: command line options that add to the usual ones or replace them. ``prefix``: the command under which
+    etcd runs. ``certificate``: its certificate and key, with TLS. ``token``: what :meth:`call` authenticates with.
+    """
 
     process: subprocess.Popen[bytes]
 
@@ -46,11 +51,15 @@ class Member:
         self.port = port
         self.peer_url = f"http://{self._host}:{port + 1}"
         self.directory = home / name
+        self.options: dict[str, object] = {}
+        self.prefix: Sequence[str] = ()
+        self.certificate = tls.issue(address) if tls else None
+        self.token = ""
+        self._client_certificate = tls.issue(address, common_name=False) if tls else None
         self._log = home / f"{name}.log"
         self._cluster = ""
         self._tls = tls
         self._scheme = "https" if tls else "http"
-        self._own = tls.issue(address) if tls else None
 
     @property
     def _host(self) -> str:
@@ -66,78 +75,110 @@ class Member:
 
     @property
     def node(self) -> dict[str, str]:
-        """As strategy ``static`` takes it."""
+        """Its entry for the strategy ``static``."""
         return {"name": self.name, "address": self.address}
 
+    @property
+    def id(self) -> str:
+        """The id of the running member, as etcdctl prints it."""
+        return f"{int(self.call('maintenance/status')['header']['member_id']):x}"
+
     def start(self, new: Sequence[Member] = (), joins: Sequence[Member] = ()) -> None:
-        """
+        """Start etcd. Without arguments, restart it with its data.
+
         :param new: all members of a new cluster.
-        :param joins: those of the cluster that has it on its list.
+        :param joins: the members of the cluster to which it has been added.
         """
         everyone = new or (*joins, *([self] if joins and self not in joins else []))
         if everyone:
-            self._cluster = ",".join(f"{member.name}={member.peer_url}" for member in everyone)
-        client = self.url
-        # fmt: off
-        arguments = [
-            "--name", self.name, "--data-dir", self.directory, "--initial-cluster", self._cluster,
-            "--initial-cluster-state", "existing" if joins else "new",
-            "--listen-client-urls", client, "--advertise-client-urls", client,
-            "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
-        ]
-        # fmt: on
+            self._cluster = ",".join(f"{one.name}={url}" for one in everyone for url in one.peer_url.split(","))
+        usual = {
+            "name": self.name,
+            "initial-cluster": self._cluster,
+            "initial-cluster-state": "existing" if joins else "new",
+            "listen-client-urls": self.url,
+            "advertise-client-urls": self.url,
+            "listen-peer-urls": self.peer_url,
+            "initial-advertise-peer-urls": self.peer_url,
+        }
+        self._run({**usual, **self.options}, {})
+
+    def start_with(self, variables: Mapping[str, str]) -> None:
+        """Start etcd with the variables from a result, and wait until it is healthy.
+
+        It listens on its own address where they say all interfaces. Of its ``options``, only the certificates apply.
+        """
+        certificates = {name: value for name, value in self.options.items() if name.endswith("-file")}
+        self._run(certificates, {name: value.replace("0.0.0.0", self._host) for name, value in variables.items()})
+        self.wait_until_healthy()
+
+    def _run(self, options: Mapping[str, object], variables: Mapping[str, str]) -> None:
+        options = {"data-dir": self.directory, **options}
         if self._tls:
-            files = {"cert-file": self._own, "key-file": self._own, "trusted-ca-file": self._tls.certificate}
-            arguments += ["--client-cert-auth", *(f"--{option}={path}" for option, path in files.items())]
+            files = {"cert-file": self.certificate, "key-file": self.certificate}
+            options = {**files, "trusted-ca-file": self._tls.certificate, "client-cert-auth": "true", **options}
+        arguments = [f"--{name}={value}" for name, value in options.items()]
         with self._log.open("ab") as log:
             self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", "etcd", *map(str, arguments)],
+                [*self.prefix, "setpriv", "--pdeathsig", "KILL", "etcd", *arguments],
+                env={**os.environ, **variables},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
             )
 
     def call(self, what: str, timeout: float = 10, **content: Any) -> Any:
-        """The answer of its JSON gateway, errors included."""
+        """Return the reply of its JSON gateway, even if it is an error."""
         try:
-            with self._ask(f"v3/{what}", timeout, json.dumps(content).encode()) as answer:
-                return json.load(answer)
+            with self._request(f"v3/{what}", timeout, json.dumps(content).encode()) as reply:
+                return json.load(reply)
         except urllib.error.HTTPError as error:
             return json.load(error)
 
     def is_healthy(self) -> bool:
         try:
-            with self._ask("health", 5) as answer:
-                return bool(json.load(answer)["health"] == "true")
+            with self._request("health", 5) as reply:
+                return bool(json.load(reply)["health"] == "true")
         except (OSError, http.client.HTTPException):
             return False
 
-    def _ask(self, path: str, timeout: float, content: bytes | None = None) -> Any:
+    def _request(self, path: str, timeout: float, content: bytes | None = None) -> Any:
         context = None
-        if self._tls and self._own:
+        if self._tls:
             context = self._tls.trusting()
-            context.load_cert_chain(self._own)
-        url = f"{self.url}/{path}"
-        return urllib.request.urlopen(urllib.request.Request(url, content), timeout=timeout, context=context)
+            context.check_hostname = False
+            context.load_cert_chain(str(self._client_certificate))
+        request = urllib.request.Request(f"{self.url}/{path}", content)
+        if self.token:
+            request.add_header("Authorization", self.token)
+        # No proxy: the address may be in a network namespace of the test.
+        handlers = (urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
+        return urllib.request.build_opener(*(handlers if context else handlers[:1])).open(request, timeout=timeout)
 
     def leads(self) -> bool:
         status = self.call("maintenance/status")
         return bool(status["leader"] == status["header"]["member_id"])
 
+    def wait_until_healthy(self) -> None:
+        try:
+            wait_until(self.is_healthy, 60, f"{self.name} to be healthy")
+        except AssertionError as error:
+            raise AssertionError(f"{error}; its log:\n{self.log()}") from None
+
     def wait_for_leader(self) -> None:
         wait_until(lambda: int(self.call("maintenance/status").get("leader") or 0) > 0, 20, "a leader")
 
     def wait_for_changes(self) -> None:
-        """Until etcd takes them: members have to be connected for 5 s. The probe would add what is there already."""
+        """Wait until etcd accepts new members, which takes 5 s of stable connections. The probe adds a duplicate."""
 
-        def takes_one() -> bool:
-            refused = self.call("cluster/member/add", peerURLs=[self.peer_url], isLearner=True)["message"]
-            return "already exists" in refused
+        def accepts_members() -> bool:
+            refusal = self.call("cluster/member/add", peerURLs=self.peer_url.split(","), isLearner=True)["message"]
+            return "already exists" in refusal
 
-        wait_until(takes_one, 20, "etcd to take a change")
+        wait_until(accepts_members, 20, "etcd to accept a change")
 
     def move(self) -> None:
-        """To another address. The list goes on having the old one."""
+        """Give it another address. The member list keeps the old peer URL."""
         (self.address,) = loopback_addresses(1)
         self.peer_url = f"http://{self._host}:{PEER_PORT}"
 
@@ -152,7 +193,7 @@ class Member:
         self.process.send_signal(signal.SIGCONT)
 
     def kill(self) -> None:
-        """SIGKILL, and wait until it is gone."""
+        """Send SIGKILL, and wait for the process to end."""
         if hasattr(self, "process"):
             self.process.kill()
             self.process.wait()
@@ -164,49 +205,83 @@ class Member:
         return self._log.read_text()[-3000:] if self._log.exists() else ""
 
 
+Configure = Callable[[Member], None]
+
+
 class Members(list[Member]):
-    """Of one cluster. :meth:`newcomer` makes another one, which is stopped with them."""
+    """The first members of a cluster. ``made`` also has the members from :meth:`newcomer`, which are stopped too."""
 
     def __init__(
-        self, addresses: Iterable[str], home: Path, tls: CertificateAuthority | None, ports: Iterable[int] = ()
+        self,
+        addresses: Iterable[str],
+        home: Path,
+        tls: CertificateAuthority | None,
+        ports: Iterable[int] = (),
+        configure: Configure | None = None,
     ) -> None:
         self._ports = iter(ports)
         self._home = home
         self._tls = tls
         self._addresses = iter(addresses)
+        self._configure = configure
         self.made: list[Member] = []
         super().__init__()
 
     def newcomer(self) -> Member:
+        """Return the next member, which is neither running nor in the member list."""
         member = Member(
             f"kv{len(self.made) + 1}", next(self._addresses), self._home, self._tls, next(self._ports, CLIENT_PORT)
         )
+        if self._configure:
+            self._configure(member)
         self.made.append(member)
         return member
 
+    def enable_authentication(self, password: str, *other_users: str) -> None:
+        """Create the user root and other users without a role, all with one password, and turn authentication on."""
+        first = self[0]
+        for user in ("root", *other_users):
+            first.call("auth/user/add", name=user, password=password)
+        first.call("auth/role/add", name="root")
+        first.call("auth/user/grant", user="root", role="root")
+        assert "header" in first.call("auth/enable")
+        token = first.call("auth/authenticate", name="root", password=password)["token"]
+        for member in self:
+            member.token = token
+
 
 def hex_ids(member: Member) -> list[str]:
-    """Of all members on its list."""
+    """Return the ids in a member's member list."""
     return [f"{int(listed['ID']):x}" for listed in member.call("cluster/member/list")["members"]]
+
+
+def peer_urls(member: Member) -> set[str]:
+    """Return all peer URLs in a member's member list."""
+    return {url for listed in member.call("cluster/member/list")["members"] for url in listed["peerURLs"]}
 
 
 @contextmanager
 def etcds(
-    count: int, tls: CertificateAuthority | None = None, addresses: Iterable[str] = (), ports: Iterable[int] = ()
+    count: int,
+    tls: CertificateAuthority | None = None,
+    addresses: Iterable[str] = (),
+    ports: Iterable[int] = (),
+    configure: Configure | None = None,
 ) -> Iterator[Members]:
-    """A healthy cluster of so many members.
+    """Start a cluster of ``count`` members, and wait until it is healthy.
 
-    :param addresses: theirs, and then those of newcomers; on loopback by default.
+    :param addresses: of the members, and then of the newcomers; on loopback by default.
     :param ports: their client ports, in the same order. Each peer port is the next number.
+    :param configure: changes each member and newcomer before it starts.
     """
     with TemporaryDirectory(prefix="etcd-") as home:
-        members = Members(addresses or loopback_addresses(count + 10), Path(home), tls, ports)
+        members = Members(addresses or loopback_addresses(count + 10), Path(home), tls, ports, configure)
         members += [members.newcomer() for _number in range(count)]
         try:
             for member in members:
                 member.start(new=members)
             for member in members:
-                wait_until(member.is_healthy, 60, f"{member.name} to be healthy; its log:\n{member.log()}")
+                member.wait_until_healthy()
             yield members
         finally:
             for member in members.made:

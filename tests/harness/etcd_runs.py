@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run of ``membership`` on a cluster of :func:`~tests.harness.etcd.etcds`."""
+"""Runs ``membership`` on a cluster from :func:`~tests.harness.etcd.etcds`, and reads its result."""
 
 from __future__ import annotations
 
@@ -17,12 +17,13 @@ from tests.harness.erlang.clusters import with_warnings
 from tests.harness.etcd import Member
 
 AT_ONCE = {"absent_for": 0, "confirmation_interval": 0.1}
+LIVE = {**AT_ONCE, "prune_live": True, "drain": True}
 
 
 def heal(
     nodes: Sequence[Member], *, check: bool = False, clock: Callable[[], Moment] = now, **options: Any
 ) -> dict[str, Any]:
-    """The result of one ``membership`` run that wants exactly these nodes."""
+    """Run ``membership`` once with these nodes as the desired nodes, and return its result."""
     params = {
         "topology": "kv",
         "strategy": "static",
@@ -32,9 +33,25 @@ def heal(
         **options,
     }
     topology = topology_of(params)
-    memory = open_state(topology, str(nodes[0].directory.parent / "memory"), backend=Backend(clock=clock))
-    return with_warnings(converge(topology, check, 5, state=memory))
+    state = open_state(topology, str(nodes[0].directory.parent / "memory"), backend=Backend(clock=clock))
+    return with_warnings(converge(topology, check, 5, state=state))
 
 
 def refusals(result: dict[str, Any]) -> dict[str, str]:
     return {refused["node"]: refused["reason"] for refused in result["refused"]}
+
+
+def warnings(result: dict[str, Any]) -> str:
+    return "\n".join(result["warnings"])
+
+
+def operations(entries: Sequence[dict[str, Any]]) -> list[str]:
+    """Return the operations of a result's steps, refusals or events."""
+    return [entry["operation"] for entry in entries if entry["operation"]]
+
+
+def start_options(result: dict[str, Any]) -> dict[str, str]:
+    """Return the start options of the one member that has been added and has not started."""
+    found = [member["start"] for member in result["table"]["members"] if member["start"]]
+    assert len(found) == 1, warnings(result)
+    return dict(found[0])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Driver ``etcd`` on real members."""
+"""The etcd driver on real members."""
 
 from __future__ import annotations
 
@@ -20,26 +20,20 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.etcd import Member, etcds, hex_ids
-from tests.harness.etcd_runs import AT_ONCE, heal, refusals
+from tests.harness.etcd_runs import AT_ONCE, LIVE, heal, operations, refusals, warnings
 from tests.harness.http_service import Fault, Handler, HttpService, dripping, raw, running, silence, status
 from tests.harness.simulation.runs import Clock
 from tests.harness.waiting import wait_until
 
-LIVE = {**AT_ONCE, "prune_live": True, "drain": True}
 
-
-class NoEtcd(HttpService):
-    """Something else that listens on the port."""
+class WebServer(HttpService):
+    """A web server that listens on the client port."""
 
     def respond(self, handler: Handler) -> None:
         handler.answer(200, b"<html>welcome</html>", "text/html")
 
 
-def _operations(entries: Sequence[dict[str, Any]]) -> list[str]:
-    return [entry["operation"] for entry in entries if entry["operation"]]
-
-
-def test_a_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
+def test_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
     with etcds(3) as members:
         healthy = heal(members)
         assert healthy["verdict"] == "whole"
@@ -62,22 +56,24 @@ def test_a_dead_member_is_replaced_and_a_second_run_changes_nothing() -> None:
         result = heal(wanted)
         assert predicted["pruned"] == result["pruned"]
         assert (result["verdict"], refusals(result)) == ("changing", {newcomer.name: "awaiting_start"})
-        assert _operations(predicted["steps"]) == _operations(result["steps"]) == ["remove", "add_learner"]
-        assert _operations(result["refused"]) == ["promote"]
-        assert _operations(result["events"]) == ["add_learner", "remove"]
-        assert f"--initial-advertise-peer-urls {newcomer.peer_url}" in " ".join(result["warnings"])
+        assert operations(predicted["steps"]) == operations(result["steps"]) == ["remove", "add_learner"]
+        assert operations(result["refused"]) == ["promote"]
+        assert operations(result["events"]) == ["add_learner", "remove"]
+        assert f"--initial-advertise-peer-urls {newcomer.peer_url}" in warnings(result)
 
         newcomer.start(joins=staying)
         wait_until(newcomer.is_healthy, 30, "the newcomer")
         result = heal(wanted)
         assert [link["node"] for link in result["connected"]] == [newcomer.name]
         assert [event["event"] for event in result["events"]][0] == "joined"
-        assert _operations(result["steps"]) == _operations(result["events"]) == ["promote"]
+        assert operations(result["steps"]) == operations(result["events"]) == ["promote"]
         assert result["verdict"] == "whole", result["warnings"]
         assert heal(wanted)["changed"] is False
 
 
-def test_a_member_that_hears_late_of_its_vote_does_not_hold_up_the_next(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_member_that_applies_its_promotion_late_does_not_block_the_next_addition(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """A busy member applies its promotion after the leader has confirmed it, and calls itself a learner until then."""
     real, promoted_at = gateway.Gateway.call, []
 
@@ -102,17 +98,17 @@ def test_a_member_that_hears_late_of_its_vote_does_not_hold_up_the_next(monkeypa
         assert refusals(result) == {second.name: "awaiting_start"}, result["warnings"]
 
 
-def test_nobody_new_is_added_while_a_member_that_stays_is_dead() -> None:
+def test_no_node_is_added_while_a_listed_voter_is_dead() -> None:
     with etcds(3) as members:
         members[2].kill()
         newcomer = members.newcomer()
         result = heal([*members, newcomer])
         assert (result["changed"], refusals(result)) == (False, {newcomer.name: "changing"})
-        assert f"{members[2].name} has a vote and gives no answer" in " ".join(result["warnings"])
+        assert f"voting member {members[2].name} is unreachable" in warnings(result)
 
 
 def test_a_frozen_member_is_queried_once_in_a_run(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The run observes several times, since it also removes a dead member."""
+    """The run observes the cluster several times, because it also removes a dead member."""
     real, hosts = gateway.Gateway.call, []
 
     async def call(self: gateway.Gateway, what: str, seconds: float, **content: Any) -> Any:
@@ -131,7 +127,7 @@ def test_a_frozen_member_is_queried_once_in_a_run(monkeypatch: pytest.MonkeyPatc
         assert hosts.count(frozen.address) == 1 < hosts.count(dead.address)
 
 
-def test_two_dead_of_five_go_one_after_the_other() -> None:
+def test_two_dead_members_of_five_are_removed_one_at_a_time() -> None:
     with etcds(5) as members:
         *staying, one, other = members
         one.kill()
@@ -142,7 +138,7 @@ def test_two_dead_of_five_go_one_after_the_other() -> None:
         assert result["verdict"] == "whole"
 
 
-def test_a_live_member_stays_unless_the_policy_says_so_and_the_dead_go_first() -> None:
+def test_running_member_is_removed_only_by_policy_and_after_the_dead_one() -> None:
     with etcds(5) as members:
         *staying, live, dead = members
         assert refusals(heal([*staying, dead])) == {live.name: "prune_live"}
@@ -154,7 +150,7 @@ def test_a_live_member_stays_unless_the_policy_says_so_and_the_dead_go_first() -
         wait_until(live.ended, 20, "the removed member to end")
 
 
-def test_the_leader_hands_over_before_it_goes() -> None:
+def test_leader_transfers_leadership_before_it_is_removed() -> None:
     with etcds(3) as members:
         leader = next(member for member in members if member.leads())
         staying = [member for member in members if member is not leader]
@@ -178,16 +174,16 @@ def test_without_a_quorum_nothing_is_removed() -> None:
         assert heal(members)["verdict"] == "whole"
 
 
-def test_a_member_that_somebody_else_adds_is_left_to_them() -> None:
+def test_unstarted_member_of_another_tool_is_kept() -> None:
     with etcds(3) as members:
-        theirs = members.newcomer()
+        foreign = members.newcomer()
         members[0].wait_for_changes()
-        members[0].call("cluster/member/add", peerURLs=[theirs.peer_url], isLearner=True)
+        members[0].call("cluster/member/add", peerURLs=[foreign.peer_url], isLearner=True)
         result = heal(members)
-        assert (result["changed"], refusals(result)) == (False, {theirs.address: "unstarted"})
+        assert (result["changed"], refusals(result)) == (False, {foreign.address: "unstarted"})
 
 
-def test_a_newcomer_that_left_the_list_before_it_started_is_taken_off_again() -> None:
+def test_own_learner_is_removed_if_it_is_unlisted_before_it_starts() -> None:
     with etcds(3) as members:
         newcomer = members.newcomer()
         assert refusals(heal([*members, newcomer])) == {newcomer.name: "awaiting_start"}
@@ -196,10 +192,10 @@ def test_a_newcomer_that_left_the_list_before_it_started_is_taken_off_again() ->
         assert (len(hex_ids(members[0])), result["verdict"]) == (3, "whole"), result["warnings"]
 
 
-def test_a_removal_that_got_no_answer_is_found_out_before_anything_else_is_changed(
+def test_removal_without_a_reply_is_resolved_before_any_other_change(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """The others are frozen as it is asked for, and it is carried out once they go on."""
+    """The follower is frozen just before the request, so the removal is committed only after it resumes."""
     with etcds(3) as members:
         dead = next(member for member in members if not member.leads())
         staying = [member for member in members if member is not dead]
@@ -216,7 +212,7 @@ def test_a_removal_that_got_no_answer_is_found_out_before_anything_else_is_chang
         wanted = [*staying, newcomer]
         result = heal(wanted, driver_config={"timeout": 1})
         assert (result["pruned"], result["verdict"]) == ([], "no_quorum"), result["warnings"]
-        assert "is unknown, so nothing more is changed" in " ".join(result["warnings"])
+        assert "is unknown, so nothing more is changed" in warnings(result)
         result = heal(wanted, driver_config={"timeout": 1})
         assert not result["changed"]
         assert set(refusals(result).values()) <= {"unknown", "no_quorum"}, refusals(result)
@@ -227,7 +223,7 @@ def test_a_removal_that_got_no_answer_is_found_out_before_anything_else_is_chang
         assert refusals(heal(wanted)) == {newcomer.name: "awaiting_start"}
 
 
-def test_what_is_added_without_an_answer_is_ours_once_it_shows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_learner_that_was_added_without_a_reply_is_recognised_later(monkeypatch: pytest.MonkeyPatch) -> None:
     with etcds(3) as members:
         followers = [member for member in members if not member.leads()]
         newcomer = members.newcomer()
@@ -250,32 +246,32 @@ def test_what_is_added_without_an_answer_is_ours_once_it_shows(monkeypatch: pyte
         assert len(hex_ids(members[0])) == 3
 
 
-def test_alarms_are_told_and_nobody_leaves_a_cluster_with_damaged_data() -> None:
+def test_alarms_are_reported_and_corruption_blocks_removals() -> None:
     with etcds(3) as members:
         *staying, full = members
         alarm = {"memberID": full.call("maintenance/status")["header"]["member_id"]}
         full.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", **alarm)
         result = heal(members)
-        assert f"etcd takes no writes, since the database of {full.name} " in " ".join(result["warnings"])
+        assert f"the database of {full.name} has reached its quota (NOSPACE)" in warnings(result)
         assert result["verdict"] == "whole"
 
         full.call("maintenance/alarm", action="ACTIVATE", alarm="CORRUPT", **alarm)
         result = heal(staying, policy=LIVE)
         assert (result["changed"], result["verdict"], len(hex_ids(full))) == (False, "not_whole", 3)
-        assert f"the data of {full.name} " in " ".join(result["warnings"])
+        assert f"the data of {full.name} " in warnings(result)
 
 
-def test_members_with_addresses_of_ipv6() -> None:
+def test_member_with_an_ipv6_address_is_added() -> None:
     with etcds(1, addresses=["::1", "2001:db8::7"]) as members:
         newcomer = members.newcomer()
         assert heal(members)["verdict"] == "whole"
         members[0].wait_for_changes()
         result = heal([*members, newcomer])
         assert refusals(result) == {newcomer.name: "awaiting_start"}
-        assert "--initial-advertise-peer-urls http://[2001:db8::7]:2380" in " ".join(result["warnings"])
+        assert "--initial-advertise-peer-urls http://[2001:db8::7]:2380" in warnings(result)
 
 
-def test_clients_are_served_by_https_and_have_certificates(tmp_path: Path) -> None:
+def test_members_are_managed_over_https_with_a_client_certificate(tmp_path: Path) -> None:
     authority = CertificateAuthority(tmp_path)
     ours = authority.issue("us")
     tls = {"ca_cert": str(authority.certificate), "client_cert": str(ours)}
@@ -286,7 +282,7 @@ def test_clients_are_served_by_https_and_have_certificates(tmp_path: Path) -> No
         with pytest.raises(RoundError, match="its certificate is not accepted"):
             heal(members, check=True, config=urls)
         for config, problem in (
-            ({}, r"does it want TLS \(driver_config.tls\)\?"),
+            ({}, r"If it serves https, set driver_config\.tls"),
             ({"tls": {**tls, "client_cert": None}}, r"certificate(?: required)? \(driver_config.tls\)"),
             ({"tls": {"client_cert": str(ours)}}, "its certificate is not accepted: "),
         ):
@@ -294,7 +290,7 @@ def test_clients_are_served_by_https_and_have_certificates(tmp_path: Path) -> No
                 heal(members, driver_config=config)
             assert re.search(problem, str(error.value)), str(error.value)
 
-        # Members talk to each other without TLS here.
+        # The peers do not use TLS here.
         newcomer = members.newcomer()
         wanted = [*members, newcomer]
         assert refusals(heal(wanted, driver_config={"tls": tls})) == {newcomer.name: "awaiting_start"}
@@ -303,18 +299,14 @@ def test_clients_are_served_by_https_and_have_certificates(tmp_path: Path) -> No
         assert heal(wanted, driver_config={"tls": tls})["verdict"] == "whole"
 
 
-def test_who_is_no_root_changes_nothing_and_a_token_that_ended_is_renewed() -> None:
+def test_only_root_with_the_right_password_removes_a_member() -> None:
     with etcds(3) as members:
         first, _second, dead = members
         first.wait_for_changes()
-        for user in ("root", "ann"):
-            first.call("auth/user/add", name=user, password="a-password-of-the-tests")
-        first.call("auth/role/add", name="root")
-        first.call("auth/user/grant", user="root", role="root")
-        assert "error" not in first.call("auth/enable")
+        members.enable_authentication("a-password-of-the-tests", "ann")
         dead.kill()
         secret = {"password": "a-password-of-the-tests"}
-        assert "etcdserver: permission denied" in _denied(members[:2], {"username": "ann", **secret})
+        assert "etcdserver: permission denied" in _denial(members[:2], {"username": "ann", **secret})
         with pytest.raises(RoundError, match="authentication failed") as wrong:
             heal(members[:2], driver_config={"username": "root", "password": "another-one"})
         assert "another-one" not in str(wrong.value)
@@ -323,39 +315,39 @@ def test_who_is_no_root_changes_nothing_and_a_token_that_ended_is_renewed() -> N
         ]
 
 
-def _denied(nodes: Sequence[Member], driver_config: dict[str, str]) -> str:
-    """What is told. Until 3.5.16 everybody may read the list; who may not in 3.5.30 is none who may change it."""
+def _denial(nodes: Sequence[Member], driver_config: dict[str, str]) -> str:
+    """Return the messages of a run that may not remove a member. etcd 3.5.30 also refuses to let it read the status."""
     try:
         result = heal(nodes, driver_config=driver_config)
     except RoundError as error:
         return str(error)
     assert result["pruned"] == []
-    return " ".join(result["warnings"])
+    return warnings(result)
 
 
-def test_a_member_that_lost_its_data_is_added_anew_on_an_operators_word() -> None:
-    """With the policy's defaults, by which it has to be gone for ten minutes."""
+def test_wiped_member_is_added_again_once_its_id_is_in_lost() -> None:
+    """With the default policy, the member has to be absent for ten minutes."""
     clock = Clock()
     with etcds(3) as members:
         broken = members[2]
-        number = f"{int(broken.call('maintenance/status')['header']['member_id']):x}"
-        said = {"lost": [number]}
-        assert heal(members, driver_config=said, policy={}, clock=clock)["verdict"] == "whole", "it answers"
+        number = broken.id
+        lost = {"lost": [number]}
+        assert heal(members, driver_config=lost, policy={}, clock=clock)["verdict"] == "whole", "the member responds"
         broken.kill()
         broken.wipe()
         assert heal(members, policy={}, clock=clock)["changed"] is False
         for _run in range(3):
-            result = heal(members, driver_config=said, policy={}, clock=clock)
+            result = heal(members, driver_config=lost, policy={}, clock=clock)
             assert refusals(result)[f"{broken.name} ({number})"] == "not_yet"
             clock.passes(200)
-        result = heal(members, driver_config=said, policy={}, clock=clock)
+        result = heal(members, driver_config=lost, policy={}, clock=clock)
         assert ([link["node"] for link in result["pruned"]], refusals(result)) == (
             [f"{broken.name} ({number})"],
             {broken.name: "awaiting_start"},
         )
         broken.start(joins=members)
         wait_until(broken.is_healthy, 30, broken.log())
-        assert heal(members, driver_config=said)["verdict"] == "whole"
+        assert heal(members, driver_config=lost)["verdict"] == "whole"
         assert number not in hex_ids(members[0])
 
 
@@ -368,13 +360,11 @@ def test_without_a_snapshot_nothing_is_changed(tmp_path: Path) -> None:
         config = {"backup": str(folder), "backup_keep": 1}
         result = heal(staying, driver_config=config)
         assert (result["pruned"], len(hex_ids(staying[0]))) == ([], 3)
-        assert "no snapshot could be saved, and so nothing is changed: driver_config.backup" in " ".join(
-            result["warnings"]
-        )
+        assert "snapshot could not be saved (driver_config.backup)" in warnings(result)
 
         folder.unlink()
         predicted = heal(staying, check=True, driver_config=config)
-        assert f"a real run would save a snapshot in {folder}" in " ".join(predicted["warnings"])
+        assert f"a real run would save a snapshot in {folder}" in warnings(predicted)
         assert not folder.exists()
         folder.mkdir(0o700)
         for name in ("kv-20200101T000000Z.db", "other-20200101T000000Z.db"):
@@ -391,16 +381,16 @@ def test_without_a_snapshot_nothing_is_changed(tmp_path: Path) -> None:
     ("fault", "problem"),
     [
         (None, "is not etcd's JSON gateway \\(HTTP 200\\)"),
-        (silence, "no answer from "),
-        (dripping(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n" + b" " * 99, 0.2), "no answer from "),
-        (raw(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"), "broke off: "),
+        (silence, "no reply from "),
+        (dripping(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n" + b" " * 99, 0.2), "no reply from "),
+        (raw(b"HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"), "truncated"),
         (raw(b"220 mail.example.net ESMTP\r\n"), "it does not speak HTTP"),
         (status(503), "is not etcd's JSON gateway \\(HTTP 503\\)"),
     ],
     ids=["HTML", "silence", "dripping", "cut off", "no HTTP", "HTTP 503"],
 )
-def test_what_is_no_etcd_is_told(fault: Fault | None, problem: str) -> None:
-    with running(NoEtcd()) as other:
+def test_server_that_is_not_etcd_is_reported(fault: Fault | None, problem: str) -> None:
+    with running(WebServer()) as other:
         other.fault = fault
         host, port = other.server_address[:2]
         params = {

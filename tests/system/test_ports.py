@@ -58,7 +58,7 @@ def test_etcd_members_on_one_host_are_added_promoted_and_pruned() -> None:
 
         newcomer = members.newcomer()
         wanted = [member.url for member in (*members, newcomer)]
-        assert "which a member on its host uses" in str(run(*wanted, driver_config={"peer_port": 2380}))
+        assert "a member uses that host and port" in str(run(*wanted, driver_config={"peer_port": 2380}))
         assert len(hex_ids(first)) == 3
         result = run(*wanted)
         assert refusals(result) == {newcomer.endpoint: "awaiting_start"}

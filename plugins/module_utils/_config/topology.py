@@ -205,8 +205,9 @@ def _check_address(option: str, node: Node, has_address: bool, is_erlang: bool) 
     address = node.address or ""
     if has_address and ("/" in address or "@" in address):
         raise OptionError(f"{option}.address", "is not a host, host:port, or an HTTP or HTTPS URL")
-    if is_erlang and (node.scheme or node.peer_port):
-        raise OptionError(option, "an Erlang node cannot have a URL or a peer_port. Write it as app@10.0.0.1:4371")
+    if is_erlang and (node.scheme or node.peer_port or node.peer_address):
+        mistake = "an Erlang node cannot have a URL or a peer_port or peer_address"
+        raise OptionError(option, f"{mistake}. Write it as app@10.0.0.1:4371")
     # A node with an explicit address answers under its real name, so the planner keeps it despite a typo.
     problem = None if has_address else why_not_a_host(address)
     if problem:

@@ -11,6 +11,7 @@ from datetime import datetime, timedelta, timezone, tzinfo
 from itertools import groupby
 from typing import Any, Iterable, Optional
 
+from .._model.endpoints import with_whole_passwords
 from .._model.errors import OptionError
 
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
@@ -138,4 +139,4 @@ def list_of(given: Iterable[Any], at_blanks: bool = True) -> list[Any]:
     for is_text, group in groupby(given, lambda one: isinstance(one, str)):
         run = list(group)
         entries += filter(None, map(str.strip, entry.findall(",".join(run)))) if is_text else run
-    return entries
+    return with_whole_passwords(entries)

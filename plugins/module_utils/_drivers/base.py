@@ -34,6 +34,7 @@ the members confirm it, ``Failed`` if no part of it can still take effect, ``Pen
 
 from __future__ import annotations
 
+from types import MappingProxyType
 from typing import Callable, Mapping, NamedTuple, Optional, Sequence
 
 from .._model.nodes import Node
@@ -70,6 +71,8 @@ class Driver:
     preparation: str = ""
     """What the driver does before the first change of a run, as check mode reports it."""
     phases: Sequence[Phase] = (Phase("view", "check how the driver reads the members", "architecture.rst"),)
+    listed_as: Mapping[str, str] = MappingProxyType({})
+    """The name under which the source last listed each member of a table, by ID. Runs set it before they observe."""
 
     _rules: Rules
 

@@ -15,13 +15,14 @@ A driver passes its rules to :class:`TableDriver` and implements three methods: 
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 from functools import partial
 from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, NamedTuple, Optional, Sequence, Union
 
 from .._io.net import addresses_of
 from .._model.endpoints import endpoint_in
 from .._model.errors import ClusterError, UnreachableError
-from .._model.member_table import MemberTable
+from .._model.member_table import DEAD, MemberTable
 from .._model.nodes import TERMINATING, Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
@@ -42,7 +43,10 @@ _RETRY = 8.0
 """Seconds for which a change is retried while the cluster refuses it temporarily."""
 _AGREE = 10.0
 """Seconds for all members to show a change."""
-_SAME = "it is {}, by its id or its address: let the source list each server once, with strategy dns by config.types"
+_LISTED_TWICE = (
+    "it has the same member id or address as {}: list each server once (with strategy dns, set config.types to A or "
+    "AAAA)"
+)
 
 
 class Step(NamedTuple):
@@ -60,7 +64,7 @@ class Step(NamedTuple):
 
 
 class Retry(NamedTuple):
-    """The class of an error after which nothing was done, and the same call may soon succeed."""
+    """A temporary refusal: nothing was done, and the same call may soon succeed."""
 
     reason: str
 
@@ -87,6 +91,7 @@ class TableDriver(Driver, Generic[R]):
         self._members: Sequence[Member] = ()
         self._responding: Mapping[str, tuple[Node, R]] = {}
         self._timed_out: dict[Hashable, Unreachable] = {}
+        self._peer_problems_seen: set[str] = set()
 
     # What every driver implements.
 
@@ -111,16 +116,22 @@ class TableDriver(Driver, Generic[R]):
         """Return what identifies the connection to a node. Nodes at the same place are read once."""
         return host_of(node), node.port
 
-    def ports_of(self, node: Node, members: Sequence[Member]) -> NodePorts:
-        """Return the ports by which a desired node is distinguished from other members on its host."""
-        return NodePorts(node.known_port, node.peer_port)
+    async def ports_of(self, desired: Sequence[Node], snapshot: ClusterSnapshot[R]) -> Mapping[str, NodePorts]:
+        """Return the ports and hosts by which each desired node is found in the member list if it does not respond.
+
+        :param snapshot: has the reports and the addresses, but no ``ports`` and no ``silent`` yet.
+        """
+        return {node.name: NodePorts(node.known_port, node.peer_port) for node in desired}
 
     def own_nodes(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Return where a started member may respond, according to the member list."""
         return [Node(member.own_name, one.host, port=one.port) for one in map(endpoint_in, member.clients) if one]
 
     async def read_connections(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
-        """Return the ids of the members that this member reaches. It is called only if some member is unresponsive."""
+        """Return the ids of the members that this member is connected to.
+
+        It is called only if some member is unresponsive, or is missing from ``connected`` of some report.
+        """
         return report.connected
 
     def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
@@ -141,26 +152,41 @@ class TableDriver(Driver, Generic[R]):
         strangers = {name: report for name, report in reports.items() if is_foreign(report, main)}
         inside = {name: report for name, report in reports.items() if name not in strangers}
         responding = {**{report.id: (nodes[name], report) for name, report in inside.items()}, **others}
-        silent = {node.name: host_of(node) for node in desired if node.name not in inside}
-        addresses = await self._resolve({*silent.values(), *_hosts(main.members)} if silent else ())
+        silent = [node for node in desired if node.name not in inside]
+        is_complete = responding.keys() >= main.ids and all(
+            report.connected is None or main.ids <= {number, *report.connected}
+            for number, (_node, report) in responding.items()
+        )
+        hosts = {*map(host_of, desired), *_hosts(main.members)} if silent or not is_complete else ()
         snapshot = ClusterSnapshot(
             main,
             inside,
             {number: report for number, (_node, report) in others.items()},
             strangers,
-            {name: addresses[host] | {host} for name, host in silent.items()},
-            addresses,
-            {} if responding.keys() >= main.ids else await self._connections(responding),
-            self._lost,
-            {node.name: self.ports_of(node, main.members) for node in desired},
+            addresses=await self._resolve(hosts) if hosts else {},
+            connected={} if is_complete else await self._connections(responding),
+            lost=self._lost,
+            refusing={
+                node.name: node for node in silent if node.name in unreachable and unreachable[node.name].refused
+            },
+            listed_as=self.listed_as,
         )
+        ports = await self.ports_of(desired, snapshot)
+        places = {
+            node.name: {host_of(node), *snapshot.addresses[host_of(node)], *ports[node.name].hosts} for node in silent
+        }
+        snapshot = replace(snapshot, ports=ports, silent=places)
         wanted = {node.name for node in desired if node.state != TERMINATING}
         table = self.annotate(snapshot.table(self.system, wanted, self.leads), snapshot)
         blank = {name: (nodes[name], report) for name, report in strangers.items() if report.blank}
         self.remember(main.members, {**blank, **{snapshot.names[number]: one for number, one in responding.items()}})
+        for entry in table.entries:
+            if entry.state == DEAD and entry.todo and entry.name in unreachable:
+                why = unreachable[entry.name]
+                unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.todo}")
         unreachable.update((name, Unreachable(why)) for name, why in table.strangers.items())
         for name, other in snapshot.aliases.items():
-            unreachable[name] = Unreachable(_SAME.format(other), answers_as=other)
+            unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
         return Observation(snapshot.views(table), unreachable, table)
 
     async def close(self) -> None:
@@ -182,6 +208,7 @@ class TableDriver(Driver, Generic[R]):
 
     def start_run(self) -> None:
         self._timed_out.clear()
+        self._peer_problems_seen.clear()
 
     def has_timed_out(self, node: Node) -> bool:
         """Return True if the node has timed out in this run, so that it is not read again."""
@@ -200,14 +227,21 @@ class TableDriver(Driver, Generic[R]):
         return _separated(zip(nodes, await asyncio.gather(*map(self._read, nodes))))
 
     async def _observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Observe the members, and wait for an election if they have a quorum but no leader."""
+        """Observe the members, and wait for an election if they have a quorum but no leader.
+
+        A member that its peers cannot reach is observed twice, because they may be about to reconnect.
+        """
         now = asyncio.get_running_loop().time
         deadline = now() + _ELECTION
         while True:
             observation = await self.read_cluster(desired, in_scope)
             self.table = table = observation.member_table
-            if not table or table.agrees or table.tolerance < 0 or now() > deadline:
+            if not table or now() > deadline:
                 return observation
+            problems = {entry.id for entry in table.entries if entry.peer_problem}
+            if (table.agrees or table.tolerance < 0) and problems <= self._peer_problems_seen:
+                return observation
+            self._peer_problems_seen |= problems
             await asyncio.sleep(_POLL)
 
     async def _read(self, node: Node) -> Union[R, Unreachable]:
@@ -220,6 +254,7 @@ class TableDriver(Driver, Generic[R]):
             return await self.read_member(node)
         except UnreachableError as error:
             why = Unreachable(error.reason, error.silent, error.answers_as, error.hopeless, error.phase)
+            why = replace(why, refused=error.refused, lacks_quorum=error.lacks_quorum)
         # Skipping the member is safe: only the other members' current reports can make it count as dead.
         if now() - start >= 0.9 * self.timeout:
             self._timed_out[place] = why
@@ -241,12 +276,12 @@ class TableDriver(Driver, Generic[R]):
             return reads[place]
 
         try:
-            asked = [(node, read(node)) for node in desired]
+            listed = [(node, read(node)) for node in desired]
             pending = set(reads.values())
             while True:
                 if pending:
                     _done, pending = await asyncio.wait(pending, timeout=_SLOW)
-                reports, unreachable = _separated((node, task.result()) for node, task in asked if task.done())
+                reports, unreachable = _separated((node, task.result()) for node, task in listed if task.done())
                 main = main_list(reports.values())
                 answered = {report.id for report in reports.values() if main and not is_foreign(report, main)}
                 absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
@@ -282,19 +317,19 @@ class TableDriver(Driver, Generic[R]):
         return dict(await asyncio.gather(*map(resolve, hosts)))
 
     async def _connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
-        """Read each member's peer connections. An isolated member proves nothing, and is left out."""
+        """Read the peer connections of each member that reports them."""
         found = await asyncio.gather(*(self.read_connections(*one) for one in responding.values()))
-        return {number: peers for number, peers in zip(responding, found) if peers and peers - {number}}
+        return {number: peers for number, peers in zip(responding, found) if peers is not None}
 
     async def _change(self, action: Action, desired: Sequence[Node]) -> Outcome:
         """Apply and verify one action. An earlier stage may have outdated it."""
         via = self.responding_node(str(action.observer))
         if not via:
-            return Failed(f"{action.observer} gives no answer any more")
+            return Failed(f"{action.observer} no longer responds")
         entry = self.table.by_name.get(action.node) if self.table else None
         member = next((one for one in self._members if entry and one.id == entry.id), None)
         if action.kind == PRUNE and not member:
-            return Pending("it is no longer on the list by this name")
+            return Pending("the member list no longer has a member of this name")
         if action.operation != self._rules.operation(action.kind, action.node, self.table):
             return Pending("the member list has changed since the step was planned")
         listed = next((node for node in desired if node.name == action.node), Node(action.node))
@@ -327,20 +362,23 @@ class TableDriver(Driver, Generic[R]):
             number = self._responding[name][1].id
         else:
             return None  # the cluster has only just given it an id, and the next observation finds it
-        _via, asked = self._responding[str(step.action.observer)]
-        witnesses = [
+        _via, requested_on = self._responding[str(step.action.observer)]
+        staying = [
             node
-            for witness, (node, report) in self._responding.items()
+            for other, (node, report) in self._responding.items()
             # A member that is cut off from the quorum cannot show the change.
-            if witness != name and report.id in asked.ids and asked.id in report.ids and report.proven >= asked.proven
+            if other != name
+            and report.id in requested_on.ids
+            and requested_on.id in report.ids
+            and report.proven >= requested_on.proven
         ]
 
-        async def all_show_it() -> bool:
-            answers = await asyncio.gather(*map(self._read, witnesses))
+        async def all_show_change() -> bool:
+            answers = await asyncio.gather(*map(self._read, staying))
             listing = [number in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
             return bool(listing) and is_removal not in listing
 
-        if await until(all_show_it, _AGREE):
+        if await until(all_show_change, _AGREE):
             return None
         return Unknown(f"some members still {'list it' if is_removal else 'do not list it'}")
 
@@ -362,7 +400,7 @@ def _hosts(members: Sequence[Member]) -> set[str]:
 def _no_list(reports: Mapping[str, R]) -> str:
     """Explain why no list is authoritative."""
     if all(report.blank for report in reports.values()):
-        return "it is in no cluster, and no member of a cluster answers"
+        return "it is in no cluster, and no member of a cluster responds"
     if len({report.cluster for report in reports.values()}) > 1 or any(one.members for one in reports.values()):
-        return "these nodes are in different clusters of the same size, so none of them is the one to join"
-    return "it answers as a member that has no vote yet, and no voter answers"
+        return "the listed nodes are in different clusters of the same size: list the members of one cluster only"
+    return "it is a learner, and no voting member responds"

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple, Optional, Sequence
 
 from .addresses import canonical
 
@@ -14,6 +14,7 @@ HTTP, HTTPS = "http", "https"
 
 _WITH_PORT = re.compile(r"\[(?P<v6>[^\[\]]*)\](?::(?P<v6_port>.*))?|(?P<host>[^:]*):(?P<port>[^:]*)", re.DOTALL)
 _HOST = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.%-]{0,254}")
+_UNFINISHED_CREDENTIALS = re.compile(r"https?://[^:]*:[^@]*$", re.IGNORECASE)
 _ZONE = re.compile(r"[A-Za-z0-9_.-]*")
 
 
@@ -75,6 +76,29 @@ def endpoint_in(text: str) -> Optional[Endpoint]:
 def has_credentials(text: str) -> bool:
     """Return True if the text has ``user:password@`` or is a URL with a user. No message may quote such text."""
     return ":" in text.rpartition("@")[0]
+
+
+def with_whole_passwords(entries: Sequence[Any]) -> list[Any]:
+    """Rejoin the parts of each URL that was split at a comma in its password, so that has_credentials finds it.
+
+    A part such as ``https://kv1.example.net:2379`` is a URL of its own, and ``https://root:12`` is not.
+    """
+    joined: list[Any] = []
+    start = None
+    for entry in entries:
+        text = entry.strip() if isinstance(entry, str) else None
+        if text is None or "://" in text:
+            start = len(joined) if text and _UNFINISHED_CREDENTIALS.search(text) and not _is_url(text) else None
+        if start is not None and text and "@" in text:
+            joined[start:] = [",".join([*joined[start:], entry])]
+        else:
+            joined.append(entry)
+    return joined
+
+
+def _is_url(text: str) -> bool:
+    endpoint = endpoint_in(text)
+    return endpoint is not None and ("." in endpoint.host or ":" in endpoint.host)
 
 
 def port_of(value: Any) -> Optional[int]:

@@ -46,10 +46,14 @@ class UnreachableError(ClusterError):
     ``answers_as``: the name of a different node that answered at the member's address.
     ``hopeless``: the other members cannot reach the member either.
     ``phase``: the driver phase that failed. Empty means the last phase.
+    ``refused``: the member's host refused the connection.
+    ``lacks_quorum``: the member is running, and cannot be queried because it has no quorum.
     """
 
     hopeless = False
     phase = ""
+    refused = False
+    lacks_quorum = False
 
     def __init__(
         self, reason: str, silent: bool = False, answers_as: Optional[str] = None, hopeless: Optional[bool] = None

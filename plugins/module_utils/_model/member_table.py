@@ -49,10 +49,15 @@ class Entry(NamedTuple):
     ``names``: all of the member's names. ``scope`` and ``protect`` match any of them.
     ``voter``: whether the member has a vote.
     ``may_be``: an unreachable desired node that could be this member.
-    ``todo``: instructions for starting the member. ``start`` has the same settings as environment variables.
+    ``todo``: instructions for starting an UNSTARTED or DEAD member. ``start`` has its start options as environment
+    variables.
     ``ours``: whether an earlier run added the member.
     ``why``: why a SILENT member is not known to be dead.
     ``only``: the data that no other member holds, such as ``queue:shop/orders``.
+    ``lost``: whether the user has declared that the member's data is gone.
+    ``to_remove``: a sentence on how the user can remove the member.
+    ``peer_problem``: set if the member responds but the other members cannot reach it, with advice.
+    ``new_peers``: the peer URLs that a run may register to fix ``peer_problem``.
     """
 
     name: str
@@ -66,6 +71,10 @@ class Entry(NamedTuple):
     start: tuple[tuple[str, str], ...] = ()
     why: str = "a majority of voters has not reported it as down"
     only: tuple[str, ...] = ()
+    lost: bool = False
+    to_remove: str = ""
+    peer_problem: str = ""
+    new_peers: tuple[str, ...] = ()
 
 
 class Details(NamedTuple):
@@ -101,7 +110,7 @@ class MemberTable:
     ``parted``: whether the cause of ``doubt`` is a partition.
     ``lacking``: the members that still need replicas.
     ``joinable``: the responding nodes that would lose nothing by joining.
-    ``barred``: the responding nodes that cannot be brought into the cluster, each with a reason and an explanation.
+    ``barred``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
     ``faults``: why the cluster tolerates fewer failures than its size suggests. They block no change.
     ``cluster_id``: set by a driver whose joins can create a cluster, so that the known cluster is not replaced without
     ``policy.allow_new_cluster``. If it is empty, clusters are compared by their member IDs.

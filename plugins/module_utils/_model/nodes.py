@@ -18,7 +18,7 @@ NODE_STATES = (READY, NOT_READY, TERMINATING)
 ADDRESSES = "addresses"
 """The node attribute that lists all of a node's addresses, if the source reports several."""
 
-PORT_DETAILS = ("port_is_hint", "scheme", "peer_port")
+PORT_DETAILS = ("port_is_hint", "scheme", "peer_port", "peer_address")
 
 COMPLETE = "complete"
 PARTIAL = "partial"
@@ -34,6 +34,7 @@ class Node(NamedTuple):
     ``port_is_hint``: the source does not state the port's protocol, so a driver tries its usual port first.
     ``scheme``: ``http`` or ``https``, if the node was given as a URL.
     ``peer_port``: the port for other members, in systems that have a separate one.
+    ``peer_address``: the address for other members, if they use another network. Commas separate several addresses.
     """
 
     name: str
@@ -44,6 +45,7 @@ class Node(NamedTuple):
     port_is_hint: bool = False
     scheme: Optional[str] = None
     peer_port: Optional[int] = None
+    peer_address: Optional[str] = None
 
     @property
     def known_port(self) -> Optional[int]:

@@ -55,6 +55,8 @@ class Unreachable:
     ``answers_as``: the name of a different node that answered at this address.
     ``hopeless``: no member can reach the node either, for example because it is not running.
     ``phase``: the driver phase that failed. Empty means the last phase.
+    ``refused``: the node's host refused the connection.
+    ``lacks_quorum``: the node is running, and cannot be queried because it has no quorum.
     """
 
     reason: str
@@ -62,6 +64,8 @@ class Unreachable:
     answers_as: Optional[str] = None
     hopeless: bool = False
     phase: str = ""
+    refused: bool = False
+    lacks_quorum: bool = False
 
 
 @dataclass(frozen=True)

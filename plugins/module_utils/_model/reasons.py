@@ -60,6 +60,7 @@ class Reason(_Code):
     PARTIAL = "partial"
     PARTITIONED = "partitioned"
     PAUSED = "paused"
+    PEER_URL = "peer_url"
     PRUNE_LIVE = "prune_live"
     PRUNE_OFF = "prune_off"
     SAMPLES = "samples"
@@ -80,6 +81,7 @@ class Operation(_Code):
 
     ADD_LEARNER = "add_learner"
     PROMOTE = "promote"
+    UPDATE_PEER_URL = "update_peer_url"
     JOIN = "join"
     ADD_REPLICA = "add_replica"
     REMOVE = "remove"

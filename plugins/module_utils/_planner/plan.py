@@ -43,7 +43,9 @@ def plan(
     members = _relevant_nodes(discovery, observation, policy)
     prunes = tuple(prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence))
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
-    connects = _connect_actions(discovery, observation, policy, rules, members - leaving)
+    # Every member of a table takes part in its votes, whatever the scope.
+    staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving
+    connects = _connect_actions(discovery, observation, policy, rules, staying)
     linked = without_links(connects, observation, rules)
     doubts = (
         *filter(None, [gates.new_cluster]),

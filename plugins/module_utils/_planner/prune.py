@@ -8,6 +8,7 @@ from __future__ import annotations
 from fnmatch import fnmatchcase
 from typing import Iterator, Mapping, Optional, Sequence
 
+from .._model.member_table import DEAD, RUNS, MemberTable
 from .._model.names import loose_name
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
@@ -49,12 +50,17 @@ def prune_actions(
     limit_refusal = _refused_by_limits(
         [name for name, _why in candidates], discovery, observation, policy, recently_pruned
     )
+    too_few = _refused_as_minority([name for name, _why in candidates], discovery, observation.member_table)
+    if limit_refusal and limit_refusal[0] != Reason.MIN_NODES:
+        too_few = {}
     polls = [one for one in (*earlier, discovery) if one.status != COMPLETE or one.nodes or policy.allow_empty]
     confirmed = [name for name, _why in candidates if _confirmations(name, polls) >= policy.confirmations]
-    going = frozenset(confirmed).difference(name for name, verdict in candidates if verdict)
+    going = frozenset(confirmed).difference(name for name, verdict in candidates if verdict or name in too_few)
     why = f"the source does not list the member{_DELETE_DATABASE_ADVICE if rules.comes_back else ''}"
     for name, verdict in candidates:
-        if limit_refusal:
+        if name in too_few:
+            yield _refuse(name, Reason.TOO_FEW_DESIRED, too_few[name])
+        elif limit_refusal:
             yield _refuse(name, *limit_refusal)
         elif verdict:
             yield verdict
@@ -282,13 +288,6 @@ def _refused_by_limits(
             f"{len(going)} would be pruned{recent}, but policy.max_prune {policy.max_prune} allows {limit}. "
             f"If the source is correct, {wait}raise policy.max_prune"
         )
-    table = observation.member_table
-    desired = [entry for entry in table.voters if entry.name in discovery.names] if table else []
-    if table and 2 * len(desired) <= len(table.voters):
-        return Reason.TOO_FEW_DESIRED, (
-            f"the source lists only {len(desired)} of the {len(table.voters)} voting members, so it may describe "
-            "another cluster. Make the source list a majority of them, and remove members in smaller steps"
-        )
     left = len(members - frozenset(candidates) - (observation.down - frozenset(observation.views)))
     if left < policy.min_nodes:
         return (
@@ -296,6 +295,36 @@ def _refused_by_limits(
             f"{left} would remain, but policy.min_nodes is {policy.min_nodes}. Add nodes, or lower policy.min_nodes",
         )
     return None
+
+
+def _refused_as_minority(
+    candidates: Sequence[str], discovery: Discovery, table: Optional[MemberTable]
+) -> Mapping[str, str]:
+    """Return the reason for each member that stays because the source lists at most half of the voters.
+
+    A dead member may still go if it is declared lost, or if the source evidently replaces it: it lists a running voter,
+    no node of another cluster, and enough new nodes to make up a majority. Otherwise the dead member would block the
+    additions that give the source its majority.
+    """
+    listed = [entry for entry in table.voters if entry.name in discovery.names] if table else []
+    if not table or 2 * len(listed) > len(table.voters):
+        return {}
+    is_replacement = (
+        any(entry.state == RUNS for entry in listed)
+        and not table.strangers
+        and 2 * (len(listed) + len(table.missing)) > len(table.voters)
+    )
+    detail = (
+        f"the source lists only {len(listed)} of the {len(table.voters)} voting members, so it may describe another "
+        "cluster. If the source is right, make it list a majority of them or add new nodes, and remove members in "
+        "smaller steps"
+    )
+    refusals = {}
+    for name in candidates:
+        entry = table.by_name.get(name)
+        if not (entry and entry.state == DEAD and (is_replacement or entry.lost)):
+            refusals[name] = f"{detail}. {entry.to_remove}" if entry and entry.to_remove else detail
+    return refusals
 
 
 def _other_names(discovery: Discovery, observation: Observation) -> frozenset[str]:

@@ -12,8 +12,9 @@ from .._model.observation import Observation
 from .._model.plan import Plan
 from .._model.reasons import Reason, Verdict
 
-_CHANGING_REASONS = (Reason.AWAITING_START, Reason.CHANGING, Reason.UNKNOWN)
+_IN_PROGRESS = frozenset({Reason.AWAITING_START, Reason.UNKNOWN})
 """The refusal reasons that clear when a change in progress finishes."""
+_CLEAR_WITH_TIME = frozenset({Reason.NOT_YET, Reason.UNCONFIRMED})
 
 
 def verdicts(
@@ -29,14 +30,17 @@ def verdicts(
     if not discovery or not plan:
         return ()
     answered = bool(observation.views)
+    is_locked_out = not answered and any(why.lacks_quorum for why in observation.unreachable.values())
     holds = {
-        Verdict.NO_NODE_ANSWERS: bool(observation.unreachable) and not answered,
+        Verdict.NO_NODE_ANSWERS: bool(observation.unreachable) and not answered and not is_locked_out,
         Verdict.EMPTY: not discovery.nodes,
         Verdict.PARTITIONED: answered and _is_partitioned(observation, plan),
-        Verdict.NO_QUORUM: answered and _lacks_quorum(observation),
+        Verdict.NO_QUORUM: is_locked_out or (answered and _lacks_quorum(observation)),
         Verdict.SPLIT: answered and _is_split(discovery, plan),
-        Verdict.CHANGING: under_way or any(action.reason in _CHANGING_REASONS for action in plan.refusals),
-        Verdict.NOT_WHOLE: not plan.converged or _is_partly_unknown(discovery, observation),
+        Verdict.CHANGING: under_way or _is_changing(plan),
+        Verdict.NOT_WHOLE: not plan.converged
+        or _is_partly_unknown(discovery, observation)
+        or _lacks_voter(observation),
     }
     return tuple(word for word in Verdict if holds.get(word)) or (Verdict.WHOLE,)
 
@@ -52,6 +56,19 @@ def _is_partitioned(observation: Observation, plan: Plan) -> bool:
 
 def _lacks_quorum(observation: Observation) -> bool:
     return observation.member_table is not None and not observation.member_table.agrees
+
+
+def _lacks_voter(observation: Observation) -> bool:
+    """Return True if a voter is down, even one that the plan keeps because it is protected or not ready."""
+    table = observation.member_table
+    return table is not None and len(table.running) < len(table.voters)
+
+
+def _is_changing(plan: Plan) -> bool:
+    """Return True if a change is in progress, or an action waits for another one that needs no operator."""
+    reasons = {action.reason for action in plan.refusals}
+    progresses = bool(plan.connects or plan.prunes or reasons & _CLEAR_WITH_TIME)
+    return bool(reasons & _IN_PROGRESS) or (Reason.CHANGING in reasons and progresses)
 
 
 def _is_split(discovery: Discovery, plan: Plan) -> bool:

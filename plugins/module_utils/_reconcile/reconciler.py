@@ -184,6 +184,7 @@ class Reconciler:
 
     async def _read_views(self, discovery: Discovery) -> Observation:
         in_scope = self._policy.over(discovery).in_scope
+        self.driver.listed_as = self._state.table.known
         with self.record.timed("observe"), log_duration("observe"):
             observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
         log_observation(observation)

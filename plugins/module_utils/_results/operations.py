@@ -23,6 +23,7 @@ _VERBS: dict[str, Verb] = {
     PRUNE: Verb("prune", "pruned"),
     Operation.ADD_LEARNER: Verb("add learner", "added learner"),
     Operation.PROMOTE: Verb("promote", "promoted"),
+    Operation.UPDATE_PEER_URL: Verb("update the peer URL of", "updated the peer URL of"),
     Operation.JOIN: Verb("join", "joined"),
     Operation.ADD_REPLICA: Verb("add replicas on", "added replicas on"),
     Operation.REMOVE: Verb("remove", "removed"),

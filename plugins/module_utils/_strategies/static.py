@@ -18,7 +18,7 @@ OPTIONS = StrategyOptions(
     {"nodes": Option("list", elements="raw", required=True, may_be_empty=True), "verbatim": Option("bool")}
 )
 
-_KEYS = ("name", "address", "port", "peer_port", "state", "attributes")
+_KEYS = ("name", "address", "port", "peer_port", "peer_address", "state", "attributes")
 _FORMAT_ADVICE = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example.net:2379 or app@10.0.0.1:4371"
 
 
@@ -86,7 +86,21 @@ def _node_of_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> N
     attributes = given.get("attributes", {})
     if not isinstance(attributes, Mapping):
         raise OptionError(f"{option}.attributes", f"{attributes!r} is not a dictionary")
-    return node._replace(state=state, attributes=dict(attributes), peer_port=_port(option, given, "peer_port"))
+    node = node._replace(peer_port=_port(option, given, "peer_port"), peer_address=_peer_address(option, given))
+    return node._replace(state=state, attributes=dict(attributes))
+
+
+def _peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
+    """Return a node's peer addresses as one string. The driver parses them."""
+    if "peer_address" not in given:
+        return None
+    value = given["peer_address"]
+    texts = value if isinstance(value, (list, tuple)) else [value]
+    if not texts or not all(isinstance(text, str) and text.strip() and "@" not in text for text in texts):
+        raise OptionError(
+            f"{option}.peer_address", "is not a host, host:port or URL without a user, or a list of these"
+        )
+    return ",".join(texts)
 
 
 def _with_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:

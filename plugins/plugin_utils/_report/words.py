@@ -177,6 +177,7 @@ REASONS: dict[str, str] = {
     Reason.OUT_OF_SCOPE: "the node is outside policy.scope",
     Reason.PARTIAL: "the discovery is partial, so an unlisted node may still belong to the cluster",
     Reason.PARTITIONED: "the members disagree about the membership, so no node is added or removed",
+    Reason.PEER_URL: "its peer URL is unknown, in use, or unreachable for the other members",
     Reason.PRUNE_LIVE: "the node is running, so the source may be wrong; set policy.prune_live to prune it anyway",
     Reason.PRUNE_OFF: "policy.prune is false",
     Reason.REJOIN: "the node must leave and rejoin, because a single link cannot be added",

@@ -22,6 +22,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import connection
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import EtcdDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._io import threads
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
@@ -77,6 +78,7 @@ class SimulatedEtcd(SimulatedTable):
         monkeypatch.setattr(http.client, "HTTPConnection", lambda host, *_more, **_options: _Connection(self, host))
         monkeypatch.setattr(socket, "getaddrinfo", self._getaddrinfo)
         monkeypatch.setattr(threads, "in_a_thread", _without_thread)
+        monkeypatch.setattr(connection, "Worker", _InlineWorker)
 
     def listed_nodes(self) -> list[Node]:
         return [Node(server.host, server.host) for server in self.listed]
@@ -335,6 +337,14 @@ class _Response(io.BytesIO):
     def __init__(self, status: int, body: str) -> None:
         super().__init__(body.encode())
         self.status = status
+
+
+class _InlineWorker:
+    """Replaces the thread of a connection, because virtual time does not wait for threads."""
+
+    def submit(self, job: Callable[[], None] | None) -> None:
+        if job:
+            job()
 
 
 def _peer_url(server: Server) -> str:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds a member table from the lists that the members report. No I/O, and nothing of one system.
+"""Builds a member table from the lists that the members report. It does no I/O, and is specific to no system.
 
 A member is identified by its id, which a desired node reports when it responds. An unresponsive node is matched by its
 address. Such a match can keep a member, but never causes a removal.
@@ -72,15 +72,17 @@ class MemberReport:
 
 
 class NodePorts(NamedTuple):
-    """The ports of a desired node.
+    """The ports of a desired node, and the hosts under which a member list may have it.
 
     ``client``: None unless the source gives the port on which the node is queried. ``peer``: None if it cannot be
-    derived. ``unqueried``: the hosts and ports that the source gives, other than the one that is queried.
+    derived. ``unqueried``: the hosts and ports that the source gives, other than the one that is queried. ``hosts``:
+    the hosts, other than the node's address, that its URLs would have in the member list.
     """
 
     client: Optional[int]
     peer: Optional[int]
     unqueried: frozenset[tuple[str, int]] = frozenset()
+    hosts: frozenset[str] = frozenset()
 
 
 _NO_PORTS = NodePorts(None, None)
@@ -96,7 +98,9 @@ class ClusterSnapshot(Generic[R]):
     are not members. ``silent``: the host and addresses of each desired node that is not in ``reports``. ``addresses``:
     the addresses of each host in the member list, empty if its name does not resolve. ``connected``: for each member
     id, the ids of its connected peers. ``lost``: the ids of members whose data is gone. Unless it responds, such a
-    member matches no desired node, whatever its address. ``ports``: the ports of each desired node.
+    member matches no desired node, whatever its address. ``ports``: the ports of each desired node. ``refusing``: the
+    desired nodes whose host refused the connection. ``listed_as``: the name under which the source listed a member in
+    an earlier run, by id.
     """
 
     main: R
@@ -108,6 +112,8 @@ class ClusterSnapshot(Generic[R]):
     connected: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     lost: AbstractSet[str] = frozenset()
     ports: Mapping[str, NodePorts] = field(default_factory=dict)
+    refusing: Mapping[str, Node] = field(default_factory=dict)
+    listed_as: Mapping[str, str] = field(default_factory=dict)
 
     @cached_property
     def responding(self) -> Mapping[str, R]:
@@ -148,6 +154,22 @@ class ClusterSnapshot(Generic[R]):
                         found[node] = self.names[member.id]
         return {node: name for node, name in found.items() if node not in self.names.values()}
 
+    @cached_property
+    def unreached(self) -> frozenset[str]:
+        """The ids of the members that responded, but that have no quorum or that no other voter is connected to.
+
+        A member with a stale peer URL still votes, over the connections that it opens itself. It cannot be sent a
+        snapshot, so it falls behind for good once it needs one.
+        """
+        proven = {number for number, report in self.responding.items() if report.proven}
+        found = set()
+        for member in self.main.members if proven else ():
+            reporters = (proven & self.connected.keys()) - {member.id}
+            is_lost = bool(reporters) and all(member.id not in self.connected[one] for one in reporters)
+            if member.id in self.responding and (is_lost or (member.voter and member.id not in proven)):
+                found.add(member.id)
+        return frozenset(found)
+
     def ports_of(self, node: str) -> NodePorts:
         return self.ports.get(node, _NO_PORTS)
 
@@ -159,7 +181,7 @@ class ClusterSnapshot(Generic[R]):
         entries = tuple(self._entry(member, desired) for member in self.main.members)
         leader = next((report.leader for report in self.responding.values() if report.proven), None)
         strangers = {
-            name: "it is not a member, and has data or another cluster"
+            name: "it is not a member, and it has data or belongs to another cluster"
             for name, report in self.strangers.items()
             if not report.blank
         }
@@ -175,7 +197,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def views(self, table: MemberTable) -> dict[str, View]:
-        """Derive the views that results show from the members' lists. A learner is down: it is in no island yet."""
+        """Derive the views that results show from the members' lists. A learner counts as down until it is promoted."""
         down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED) or not entry.voter)
         views = {}
         for report in self.responding.values():
@@ -194,6 +216,8 @@ class ClusterSnapshot(Generic[R]):
             (*filter(None, [member.name]), *member.hosts, *endpoints, member.id),
             member.voter,
             self._may_be(member, desired),
+            lost=member.id in self.lost,
+            peer_problem="the other members cannot reach it" if member.id in self.unreached else "",
         )
 
     def _state(self, member: Member) -> str:
@@ -202,10 +226,13 @@ class ClusterSnapshot(Generic[R]):
             # A voter that cannot reach a quorum, while others can, is partitioned: its vote does not count.
             is_cut_off = not report.proven and any(one.proven for one in self.responding.values())
             return SILENT if is_cut_off and member.voter else RUNS
-        if not member.started:
+        if not member.started and member.id not in self.lost:
             return UNSTARTED
         voters = {one.id for one in self.main.members if one.voter}
-        lost_by = [one for one, connected in self.connected.items() if one in voters and member.id not in connected]
+        # A voter without any connection may itself be cut off, unless it has a quorum, as the only voter does.
+        proven = {number for number, one in self.responding.items() if one.proven}
+        credible = {number for number, peers in self.connected.items() if peers - {number} or number in proven}
+        lost_by = [number for number in credible & voters if member.id not in self.connected[number]]
         return DEAD if 2 * len(lost_by) > len(voters) else SILENT
 
     def _may_be(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
@@ -234,14 +261,33 @@ class ClusterSnapshot(Generic[R]):
             is_unmatched = node not in self.names.values() and not (
                 node in self.strangers and self.strangers[node].blank
             )
-            if is_unmatched and (is_unknown or not any(map(canonical, addresses))):
+            lacks_address = is_unknown or not any(map(canonical, addresses))
+            if is_unmatched and lacks_address and not self._is_another_server(node, member):
                 return node
         return None
 
+    def _is_another_server(self, node: str, member: Member) -> bool:
+        """Return True if the node's host refuses the connection, and the node's name shows that it is not the member.
+
+        That takes a name to compare with: the one under which the source listed the member before, or the member's own
+        if the source lists all responding members under theirs. An IP address says nothing about a host name.
+        """
+        if node not in self.refusing:
+            return False
+        attributes = self.refusing[node].attributes
+        labels = _labels([node, *(str(attributes.get(key) or "") for key in ("hostname", "pod_name"))])
+        if labels & _labels([member.name, *member.hosts]):
+            return False
+        if member.id in self.listed_as:
+            return self.listed_as[member.id] not in self.silent
+        members = {one.id: one for one in self.main.members}
+        pairs = [(name, members[report.id]) for name, report in self.reports.items()]
+        return bool(labels) and all(_labels([name]) & _labels([one.name, *one.hosts]) for name, one in pairs)
+
     def _silent_on(self, hosts: Iterable[str]) -> list[str]:
         """Return the nodes of ``silent`` that are on one of these hosts."""
-        places = {place for host in hosts for place in (host, *self.addresses.get(host, ()))}
-        return [node for node, addresses in self.silent.items() if places & addresses]
+        places = {same_text(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
+        return [node for node, addresses in self.silent.items() if not places.isdisjoint(map(same_text, addresses))]
 
     def _details(self, member: Member, leader: Optional[str]) -> Details:
         report = self.responding.get(member.id)
@@ -257,7 +303,7 @@ class ClusterSnapshot(Generic[R]):
         )
 
     def _doubt(self, entries: Sequence[Entry]) -> str:
-        """Return the ``doubt`` of :class:`MemberTable`."""
+        """Return why the list may be stale: no member proves a quorum, or two members have different lists."""
         listing = [report for report in self.responding.values() if report.members]
         if not any(report.proven for report in listing):
             return f"no member can prove a quorum: {voters_text(entries)}"
@@ -289,7 +335,7 @@ def is_foreign(report: MemberReport, main: MemberReport) -> bool:
 def voters_text(entries: Sequence[Entry]) -> str:
     """Describe how many voters respond, for a message about a missing quorum."""
     voters = [entry for entry in entries if entry.voter]
-    return f"{sum(entry.state == RUNS for entry in voters)} of {len(voters)} voters answer, and most have to agree"
+    return f"{sum(entry.state == RUNS for entry in voters)} of {len(voters)} voters respond, and a majority is needed"
 
 
 def host_of(node: Node) -> str:
@@ -310,6 +356,12 @@ def places_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
 def ports_in(urls: Iterable[str]) -> frozenset[int]:
     """Return the ports of URLs."""
     return frozenset(port for _host, port in places_in(urls))
+
+
+def _labels(names: Iterable[str]) -> set[str]:
+    """Return the first label of each name that is not an IP address, such as ``kv1`` for ``kv1.example.net:2379``."""
+    endpoints = (endpoint_in(name.rpartition("@")[2]) for name in names)
+    return {one.host.lower().partition(".")[0] for one in endpoints if one and not canonical(one.host)}
 
 
 def _has_client_port(member: Member, ports: NodePorts) -> bool:

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A snapshot of all that the cluster has, in a file on the host where the module runs.
+"""Saves a snapshot of etcd's database on the host where the module runs.
 
-The file is what ``etcdctl snapshot save`` writes: the database, and the SHA-256 of it (measured on 3.4.23).
+The file has the format of ``etcdctl snapshot save``: the database, followed by its SHA-256 digest.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ from typing import NamedTuple
 
 from .gateway import Gateway
 
-_DIGEST = 32
-_OTHER = re.compile(r"[^A-Za-z0-9_.-]+")
+_DIGEST_BYTES = 32
+_UNSAFE_IN_FILE_NAME = re.compile(r"[^A-Za-z0-9_.-]+")
 
 
 class Backup(NamedTuple):
-    """``folder``: where the snapshots are. ``keep``: how many of this topology. ``seconds``: for one of them."""
+    """The backup options: the directory, how many snapshots of the topology to keep, and the timeout of a snapshot."""
 
     folder: str
     keep: int
@@ -33,33 +33,34 @@ class Backup(NamedTuple):
 
 
 async def save(gateway: Gateway, topology: str, backup: Backup) -> None:
-    """
-    :param gateway: one of a member for this alone, which is closed.
-    :raises OSError: the folder cannot be written to, or has no room for it.
-    :raises ValueError: what came is no whole snapshot.
-    :raises UnreachableError: the member gave none, or not in time.
-    :raises Refused: etcd answered with an error.
+    """Download and verify a snapshot, then delete the topology's oldest snapshots.
+
+    :param gateway: a separate gateway to a member. It is closed at the end.
+    :raises OSError: the directory is not writable, or has too little free space.
+    :raises ValueError: the snapshot is incomplete or damaged.
+    :raises UnreachableError: the member did not send the snapshot in time.
+    :raises Refused: etcd replied with an error.
     """
     with contextlib.closing(gateway):
         size = int((await gateway.call("maintenance/status", backup.seconds))["dbSize"])
         os.makedirs(backup.folder, 0o700, exist_ok=True)
         free = shutil.disk_usage(backup.folder).free
         if free < 1.2 * size:
-            raise OSError(f"{backup.folder} has {free >> 20} MiB left, and the database has {size >> 20} MiB")
-        subject = _OTHER.sub("_", topology)[:64]
-        path = os.path.join(backup.folder, f"{subject}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}.db")
-        snapshot = _Snapshot(f"{path}.part")
+            raise OSError(f"{backup.folder} has {free >> 20} MiB free, and the database has {size >> 20} MiB")
+        prefix = _UNSAFE_IN_FILE_NAME.sub("_", topology)[:64]
+        path = os.path.join(backup.folder, f"{prefix}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}.db")
+        download = _Download(f"{path}.part")
         try:
-            await gateway.read_lines("maintenance/snapshot", backup.seconds, snapshot.take)
-            snapshot.finish()
-            os.replace(snapshot.path, path)
+            await gateway.read_lines("maintenance/snapshot", backup.seconds, download.take)
+            download.finish()
+            os.replace(download.path, path)
         finally:
-            snapshot.close()
-        _remove_old(backup, subject)
+            download.close()
+        _remove_old(backup, prefix)
 
 
-class _Snapshot:
-    """One that is being written. What :meth:`finish` has not found to be whole is gone after :meth:`close`."""
+class _Download:
+    """The temporary file of a download. :meth:`close` deletes it unless it has been renamed."""
 
     def __init__(self, path: str) -> None:
         self.path = path
@@ -68,22 +69,23 @@ class _Snapshot:
         self._last = b""
 
     def take(self, line: bytes) -> None:
+        """Append one line of etcd's reply to the file.
+
+        :raises ValueError: the line is not a part of a snapshot.
         """
-        :raises ValueError: it is not a part of a snapshot.
-        """
-        answer = json.loads(line)
-        if "result" not in answer:
-            raise ValueError(str(answer.get("error", answer))[:300])
-        part = base64.b64decode(answer["result"].get("blob", ""))
+        reply = json.loads(line)
+        if "result" not in reply:
+            raise ValueError(str(reply.get("error", reply))[:300])
+        part = base64.b64decode(reply["result"].get("blob", ""))
         self._file.write(part)
-        # The last bytes are the digest of those before.
+        # The last bytes are the digest of all bytes before them.
         known = self._last + part
-        self._digest.update(known[:-_DIGEST])
-        self._last = known[-_DIGEST:]
+        self._digest.update(known[:-_DIGEST_BYTES])
+        self._last = known[-_DIGEST_BYTES:]
 
     def finish(self) -> None:
         if self._digest.digest() != self._last:
-            raise ValueError("it was cut off, or is damaged")
+            raise ValueError("the download is truncated or damaged")
         self._file.flush()
         os.fsync(self._file.fileno())
 
@@ -93,7 +95,7 @@ class _Snapshot:
             os.unlink(self.path)
 
 
-def _remove_old(backup: Backup, subject: str) -> None:
-    ours = re.compile(re.escape(subject) + r"-\d{8}T\d{6}Z\.db")
-    for name in sorted(filter(ours.fullmatch, os.listdir(backup.folder)))[: -backup.keep]:
+def _remove_old(backup: Backup, prefix: str) -> None:
+    pattern = re.compile(re.escape(prefix) + r"-\d{8}T\d{6}Z\.db")
+    for name in sorted(filter(pattern.fullmatch, os.listdir(backup.folder)))[: -backup.keep]:
         os.unlink(os.path.join(backup.folder, name))

@@ -1,66 +1,99 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operations on etcd's member list, and the classes of their errors."""
+"""The operations on etcd's member list, and the classification of their errors."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Union
+from typing import Optional, Sequence, Union
 
 from ..._model.errors import UnreachableError
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..common.member_lists import Member
 from ..common.polling import until
 from ..table_driver import Retry, Step
-from .gateway import NOT_FOUND, UNAVAILABLE, Gateway, NotConnected, Refused
+from .connection import NotConnected
+from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, Gateway, NoQuorum, Refused
+from .layout import Layout, start_advice
 from .members import EtcdMembers
-from .replies import decimal, list_in, status_in
-from .table_builder import start_advice, start_of
+from .replies import Status, decimal, list_in
 
-_CATCHES_UP = 30.0
-"""Seconds for a newcomer to catch up before it is left to a later run; one with little data takes 0.2 s."""
-_POLL = 0.25
-_REFUSED = (3, 5, 7, 9, 12, 16)
-"""Codes of gRPC that say that nothing was done. The others may come while a change is still on its way."""
-_NOT_BEGUN = ("unhealthy cluster", "no leader", "not supported for learner", "not enough started members")
-"""What etcd says where it has not begun, although the code may mean anything."""
+_FIRST_POLL, _LAST_POLL = 0.01, 0.5
+_NOTHING_DONE_CODES = (3, 5, 7, 9, 12, 16)
+"""The gRPC status codes that prove that nothing was done. After any other code the change may still be committed."""
+_NOTHING_DONE_TEXTS = ("unhealthy cluster", "no leader", FOR_LEARNER, "not enough started members")
+"""etcd's errors that prove that nothing was done, whatever their code."""
 _BEHIND = "in sync with leader"
 
 
-async def add(members: EtcdMembers, step: Step) -> Outcome:
-    """Add a node that does not run as a learner, so that it costs no quorum if it never starts."""
+async def add(members: EtcdMembers, step: Step, layout: Layout) -> Outcome:
+    """Add a node as a learner, so that the quorum does not depend on whether it ever starts."""
     try:
-        url = members.peer_url(step.node, step.members)
+        urls = layout.peer_urls(step.node)
     except ValueError as error:
         return Failed(str(error))
-    answer = await members.gateway(step.via).call("cluster/member/add", members.seconds, peerURLs=[url], isLearner=True)
-    start = start_of(list_in(answer), url, step.action.node, members.ports(step.node, step.members).client)
-    return Pending(start_advice(start), "it is on the list and has not started", is_change=True)
+    reply = await members.gateway(step.via).call("cluster/member/add", members.seconds, peerURLs=urls, isLearner=True)
+    listed = list_in(reply)
+    added = next((member for member in listed if set(member.peers) == set(urls)), None)
+    if not added:
+        return Unknown("etcd accepted the request, but its reply does not list the new member")
+    advice = start_advice(added, layout.start_options(added, listed, step.action.node, step.node))
+    return Pending(advice, "it is registered as a learner and has not started", is_change=True)
 
 
-async def promote(members: EtcdMembers, step: Step, learner: Member) -> Outcome:
-    """Give a vote to a learner once it has caught up."""
-    deadline = asyncio.get_running_loop().time() + _CATCHES_UP
+async def promote(members: EtcdMembers, step: Step, learner: Member, seconds: float) -> Outcome:
+    """Promote a learner, and wait for up to ``seconds`` for it to catch up.
+
+    etcd accepts a learner that has 90 % of the log, even one that has just been cut off. So the learner must first show
+    the entries that are committed now.
+    """
+    via, own = members.gateway(step.via), members.gateway(step.node)
+    now = asyncio.get_running_loop().time
+    deadline, poll = now() + seconds, _FIRST_POLL
+    committed = await _status(via, members.seconds)
     while True:
-        try:
-            await members.gateway(step.via).call("cluster/member/promote", members.seconds, ID=decimal(learner.id))
+        status = await _status(own, members.seconds)
+        if not committed or not status:
+            return Failed(f"{step.action.node if committed else step.action.observer} no longer responds")
+        if (status.details.raft_index or 0) >= (committed.details.raft_index or 0) and await _try_promote(
+            via, learner, members.seconds
+        ):
             break
-        except Refused as refused:
-            if _BEHIND not in str(refused):
-                raise
-        if asyncio.get_running_loop().time() > deadline:
-            return Pending("it is still behind the leader, and gets its vote once it has caught up")
-        await asyncio.sleep(_POLL)
-    # Until the member has heard of its vote, it would count as a silent voter and hold up the next newcomer.
-    with contextlib.suppress(UnreachableError, Refused, ValueError, KeyError):
-        await until(lambda: _votes(members.gateway(step.node), members.seconds), members.seconds)
+        if poll == _LAST_POLL and await _is_connected(members, via, learner) is False:
+            return Failed("it is unreachable for its peers, so it cannot catch up")
+        if now() > deadline:
+            return Pending("it is still behind the leader. A later run promotes it once it has caught up")
+        await asyncio.sleep(poll)
+        poll = min(2 * poll, _LAST_POLL)
+
+    async def is_voter() -> bool:
+        status = await _status(own, members.seconds)
+        return not status or not status.learner
+
+    # Until the member has applied its promotion, it would count as a voter without a quorum and block the next step.
+    await until(is_voter, members.seconds, _FIRST_POLL)
+    return Done()
+
+
+async def update_peer_urls(members: EtcdMembers, step: Step, member: Member, urls: Sequence[str]) -> Outcome:
+    """Register new peer URLs for a voter, and wait for the other members to connect to it.
+
+    Never call this for a learner: etcd's update also clears the learner flag in the member list.
+    """
+    via = members.gateway(step.via)
+    await via.call("cluster/member/update", members.seconds, ID=decimal(member.id), peerURLs=urls)
+
+    async def is_connected() -> bool:
+        return await _is_connected(members, via, member) is not False
+
+    await until(is_connected, members.seconds)
     return Done()
 
 
 async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
-    """Remove a member. If it runs, it ends by itself."""
+    """Remove a member. If it is running, its process exits."""
     try:
         await members.gateway(step.via).call("cluster/member/remove", members.seconds, ID=decimal(member.id))
     except Refused as refused:
@@ -70,24 +103,44 @@ async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
 
 
 async def transfer_leadership(members: EtcdMembers, step: Step, successor: str) -> None:
-    """Make the member with this id the leader, if possible. An election would take a second longer."""
+    """Make the member with the id ``successor`` the leader, if possible. An election would take a second longer."""
     with contextlib.suppress(UnreachableError, Refused):
         gateway = members.gateway(step.node)
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=decimal(successor))
 
 
 def classify(error: Exception) -> Union[Failed, Retry, Unknown]:
-    """Classify the error of a change. A request that got no answer may be carried out later."""
-    if isinstance(error, NotConnected):
+    """Classify the error of a change. A request that got no reply may still be carried out."""
+    if isinstance(error, (NotConnected, NoQuorum)):
         return Failed(error.reason)
     if not isinstance(error, Refused):
         return Unknown(str(error))
-    if error.code not in _REFUSED and not any(text in str(error) for text in _NOT_BEGUN):
-        return Unknown(f"etcd does not say what became of it: {error}")
-    # etcd calls its cluster unhealthy until the members have been connected for 5 s.
-    reason = f"etcd refuses it: {error}"
+    if error.code not in _NOTHING_DONE_CODES and not any(text in str(error) for text in _NOTHING_DONE_TEXTS):
+        return Unknown(f"etcd did not report the outcome: {error}")
+    # etcd reports an unhealthy cluster until all members have been connected for 5 s.
+    reason = f"etcd refused the change: {error}"
     return Retry(reason) if error.code == UNAVAILABLE else Failed(reason)
 
 
-async def _votes(gateway: Gateway, seconds: float) -> bool:
-    return not status_in(await gateway.call("maintenance/status", seconds)).learner
+async def _status(gateway: Gateway, seconds: float) -> Optional[Status]:
+    try:
+        return await gateway.status(seconds)
+    except (UnreachableError, Refused, ValueError, KeyError):
+        return None
+
+
+async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:
+    """Request the promotion. Return False if etcd refuses because the learner is behind."""
+    try:
+        await via.call("cluster/member/promote", seconds, ID=decimal(learner.id))
+    except Refused as refused:
+        if _BEHIND not in str(refused):
+            raise
+        return False
+    return True
+
+
+async def _is_connected(members: EtcdMembers, via: Gateway, member: Member) -> Optional[bool]:
+    """Return whether ``via`` is connected to the member, or None if its metrics cannot be read."""
+    peers = await members.connections(via)
+    return None if peers is None else member.id in peers

@@ -1,13 +1,14 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The etcd driver: the cluster keeps a member table, and changes it by a vote."""
+"""The etcd driver: adds, promotes, updates and removes members through etcd's JSON gateway."""
 
 from __future__ import annotations
 
 import asyncio
 import re
-from typing import Optional, Sequence, Union
+from dataclasses import replace
+from typing import Mapping, Optional, Sequence, Union
 
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.member_table import MemberTable
@@ -22,23 +23,26 @@ from ..common.member_lists import Member, NodePorts
 from ..common.tls_config import TLS
 from ..table_driver import Retry, Step, TableDriver
 from .backup import Backup, save
-from .changes import add, classify, promote, remove, transfer_leadership
-from .gateway import ANSWER, CONNECTION, Refused
+from .changes import add, classify, promote, remove, transfer_leadership, update_peer_urls
+from .connection import ANSWER, CONNECTION
+from .gateway import Refused
+from .layout import HttpPort, Layout
 from .members import EtcdMembers, Place
-from .ports import check_nodes
+from .ports import check_nodes, check_peer_addresses
 from .table_builder import MemberStatus, Snapshot, annotated
 
 _ID = re.compile(r"[0-9A-Fa-f]{1,16}")
+_CATCH_UP = 30.0
+"""Seconds for which a run waits for a learner to catch up. A learner with little data takes 0.2 s."""
 _SNAPSHOT_MAX_AGE = 600.0
-"""Seconds for which a snapshot is recent enough. The changes of one run come close together, those of a loop may
-not."""
+"""Seconds after which another snapshot is saved before a change. Only a loop lasts that long."""
 
 
 def _check_ids(option: str, value: Sequence[str]) -> None:
-    """A name would hold for the next member of that name too."""
+    """Accept only member ids. A name would also match the member that replaces the lost one."""
     for one in value:
         if not _ID.fullmatch(one.strip()):
-            raise OptionError(option, f"{one!r} is not the id of a member, as etcdctl member list has it")
+            raise OptionError(option, f"{one!r} is not a member id: use the first column of etcdctl member list")
 
 
 OPTIONS = DriverOptions(
@@ -49,9 +53,11 @@ OPTIONS = DriverOptions(
         "client_port": port(),
         "lost": Option("list", elements="str", may_be_empty=True, check=_check_ids),
         "password": Option(no_log=True),
+        "peer_addresses": Option("dict", check=check_peer_addresses),
         "peer_port": port(),
         "timeout": seconds(5.0),
         "tls": TLS,
+        "update_peer_urls": Option("bool", default=False),
         "username": Option(),
     },
     policy=("drain", "min_tolerance"),
@@ -63,29 +69,45 @@ OPTIONS = DriverOptions(
 class EtcdDriver(TableDriver[MemberStatus]):
     system = "etcd"
     phases = (
-        Phase(CONNECTION, "look whether etcd runs there, and listens on that port", "etcd.rst"),
-        Phase(ANSWER, "look at the log of etcd there", "etcd.rst"),
+        Phase(CONNECTION, "check that etcd runs there and listens on that port", "etcd.rst"),
+        Phase(ANSWER, "read etcd's log on that node", "etcd.rst"),
     )
 
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
         rules = Table(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
-        super().__init__(rules, config["timeout"], {number.strip().lower() for number in config["lost"] or ()})
+        super().__init__(rules, config["timeout"], {f"{int(number, 16):x}" for number in config["lost"] or ()})
         self._etcd = EtcdMembers(topology)
         self._topology = topology.name
+        self._layout = Layout(config)
+        self._nodes: Mapping[str, Node] = {}
+        self._http_ports: dict[Member, Optional[HttpPort]] = {}
+        self._awaited_learners: set[str] = set()
         folder = config["backup"]
         self._backup = Backup(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
         self._saved_at: Optional[float] = None
         self.preparation = f"save a snapshot in {folder}" if folder else ""
+
+    def start_run(self) -> None:
+        super().start_run()
+        self._http_ports.clear()
+        self._awaited_learners.clear()
 
     async def read_member(self, node: Node) -> MemberStatus:
         return await self._etcd.read(node)
 
     async def apply(self, step: Step) -> Outcome:
         if not step.member:
-            return await add(self._etcd, step)
+            return await add(self._etcd, step, self._layout)
         if step.action.operation == Operation.PROMOTE:
-            return await promote(self._etcd, step, step.member)
+            wait = 0.0 if step.member.id in self._awaited_learners else _CATCH_UP
+            self._awaited_learners.add(step.member.id)
+            return await promote(self._etcd, step, step.member, wait)
+        if step.action.operation == Operation.UPDATE_PEER_URL:
+            urls = self.table.by_name[step.action.node].new_peers if self.table else ()
+            if not urls:
+                return Pending("the member has changed since the step was planned")
+            return await update_peer_urls(self._etcd, step, step.member, urls)
         if self.table and self.table.leader == step.action.node:
             await transfer_leadership(self._etcd, step, self.table.by_name[str(step.action.observer)].id)
         return await remove(self._etcd, step, step.member)
@@ -96,17 +118,34 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def place_of(self, node: Node) -> Place:
         return self._etcd.place_of(node)
 
-    def ports_of(self, node: Node, members: Sequence[Member]) -> NodePorts:
-        return self._etcd.ports(node, members)
+    async def ports_of(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
+        """Derive the layout of the cluster, which ``annotate`` and ``apply`` use too, and from it the ports."""
+        self._nodes = {node.name: node for node in desired}
+        members = {member.id: member for member in snapshot.main.members}
+        examples = [
+            (self._nodes[name], members[report.id])
+            for name, report in sorted(snapshot.reports.items())
+            if report.id not in snapshot.unreached
+        ]
+        staying = [one for one in members.values() if one.id not in snapshot.lost or one.id in snapshot.responding]
+        self._layout = Layout(self._layout.config, staying, examples, snapshot.addresses)
+        if examples and not (
+            self._nodes.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding.keys()
+        ):
+            node, member = examples[0]
+            if member not in self._http_ports:
+                self._http_ports[member] = await self._etcd.http_port(node, member)
+            self._layout = replace(self._layout, http_port=self._http_ports[member])
+        return {node.name: self._layout.ports(node, self._etcd.gateway(node).port) for node in desired}
 
     def own_nodes(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         return self._etcd.own_nodes(member, desired)
 
     async def read_connections(self, node: Node, report: MemberStatus) -> Optional[frozenset[str]]:
-        return await self._etcd.connections(node)
+        return await self._etcd.connections(self._etcd.gateway(node))
 
     def annotate(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
-        return annotated(table, snapshot)
+        return annotated(table, snapshot, self._layout, self._nodes)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
         via = self.responding_node(str(stage[0].observer))
@@ -129,9 +168,9 @@ class EtcdDriver(TableDriver[MemberStatus]):
         if not self._backup or (self._saved_at is not None and now - self._saved_at < _SNAPSHOT_MAX_AGE):
             return None
         try:
-            await save(self._etcd.another_gateway(via), self._topology, self._backup)
+            await save(self._etcd.gateway(via).copy(), self._topology, self._backup)
         except (OSError, ValueError, UnreachableError, Refused) as error:
-            return Failed(f"no snapshot could be saved, and so nothing is changed: driver_config.backup: {error}")
+            return Failed(f"the snapshot could not be saved (driver_config.backup), so nothing is changed: {error}")
         self._saved_at = now
         before = self.table
         await self.observe(desired, lambda _name: True)

@@ -1,244 +1,207 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The JSON gateway of one member: ``POST /v3/…``, and its metrics (measured on etcd 3.4.23)."""
+"""A client for the JSON gateway (``POST /v3/…``) and the metrics of one etcd member, with authentication."""
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
-import http.client
 import json
-import socket
-import ssl
-from dataclasses import dataclass
-from typing import Any, Callable, Mapping, Optional
+from dataclasses import dataclass, field
+from typing import Any, Callable, Mapping, Optional, Sequence
 
 from ..._erldist.tls_session import Tls
-from ..._io.net import DeadlinePassed, before
 from ..._io.text import one_line
-from ..._io.threads import to_thread
-from ..._model.endpoints import Endpoint
 from ..._model.errors import ClusterError, UnreachableError
+from ..common.polling import until
+from .connection import Connection, NoAnswer
+from .replies import Status, status_in
 
-CONNECTION, ANSWER = "connection", "answer"
-"""The phases of a request."""
 UNAVAILABLE, NOT_FOUND = 14, 5
-"""Codes of gRPC."""
-_EXPIRED = "invalid auth token"
-_MAX_BYTES = 16 * 1024 * 1024
-_SILENCE = 30.0
-"""Seconds without a byte after which a long answer counts as broken off."""
-
-
-class NotConnected(UnreachableError):
-    """Nothing was sent, since no connection was made."""
-
-    phase = CONNECTION
-
-
-class NoAnswer(UnreachableError):
-    """Whether the request was carried out is unknown."""
-
-    phase = ANSWER
+"""gRPC status codes."""
+FOR_LEARNER = "not supported for learner"
+_NO_USER = "user name is empty"
+_NEEDS_TOKEN = (_NO_USER, "invalid auth token", "revision of auth store is old")
+"""etcd's errors for a missing token, an expired token, and a token from before a change of users or roles."""
+_AUTH_IS_OFF = "authentication is not enabled"
+_MAX_QUOTED = 200
+_ADVICE = {
+    "CommonName of client": (
+        "With authentication on, the gateway refuses client certificates that have a common name. Set "
+        "driver_config.tls.client_cert to a certificate without one, and set driver_config.username and password"
+    ),
+    "DNS rebinding": "Add this host to etcd's --host-whitelist, or use TLS",
+    "404 page not found": (
+        "If this is etcd's client port, the gateway is off: set enable-grpc-gateway to true. etcd 3.4 turns it "
+        "off by default if it is started with --config-file"
+    ),
+    "HTTP request to an HTTPS server": "Set driver_config.tls",
+}
+"""The advice for the plain-text errors of etcd's HTTP server, by a part of their text."""
 
 
 class Refused(ClusterError):
-    """etcd has refused the request. ``code``: that of gRPC."""
+    """etcd replied with an error. ``code``: its gRPC status code."""
 
     def __init__(self, code: int, text: str) -> None:
         super().__init__(text)
         self.code = code
 
 
+class NoQuorum(NoAnswer):
+    """The member runs, but cannot commit a login."""
+
+    lacks_quorum = True
+
+
 @dataclass(frozen=True)
 class Access:
-    """What all members take. ``username`` is None where they have no users."""
+    """The TLS settings and the credentials for all members. ``voters``: the gateways at which a login has succeeded."""
 
     tls: Optional[Tls] = None
     username: Optional[str] = None
-    password: Optional[str] = None
+    password: Optional[str] = field(default=None, repr=False)
+    voters: list[Gateway] = field(default_factory=list)
 
 
 class Gateway:
-    """One member. It keeps its connection; one request is made at a time.
+    """The client for one member. It makes one request at a time, and logs in when etcd demands a token.
 
-    :param host: its address, or its name.
+    :param names: the hosts, besides ``host``, for which the member's certificate may have been issued.
     """
 
-    def __init__(self, host: str, port: int, access: Access) -> None:
+    def __init__(self, host: str, port: int, access: Access, names: Sequence[str] = ()) -> None:
         self.host = host
         self.port = port
-        self.access = access
-        self._connection: Optional[http.client.HTTPConnection] = None
-        self._token: Optional[str] = None
+        self._access = access
+        self._connection = Connection(host, port, access.tls, names)
+        self._token: Optional[str] = None  # empty if authentication is off
+
+    def copy(self, port: Optional[int] = None) -> Gateway:
+        """Return a gateway to the same host with a connection of its own, which the caller closes."""
+        return Gateway(self.host, port or self.port, self._access, self._connection.names)
 
     async def call(self, what: str, seconds: float, **content: Any) -> Mapping[str, Any]:
-        """
-        :param what: the path below ``/v3/``.
-        :raises UnreachableError: see :class:`NotConnected` and :class:`NoAnswer`.
-        :raises Refused: etcd answered with an error.
-        """
-        if self.access.username and not self._token:
-            await self._log_in(seconds)
-        try:
-            return await self._call(what, seconds, content)
-        except Refused as refused:
-            if _EXPIRED not in str(refused):
-                raise
-            # A token ends after some minutes, and with the member that gave it.
-            await self._log_in(seconds)
-            return await self._call(what, seconds, content)
+        """Send a request to the path ``what`` below ``/v3/``, and return the reply.
 
-    async def metrics(self, seconds: float) -> str:
-        """Its metrics, in the text format of Prometheus."""
-        _status, body = await self._exchange("GET", "/metrics", None, seconds)
-        return body.decode("utf-8", "replace")
+        :raises UnreachableError: there was no valid reply.
+        :raises Refused: etcd replied with an error.
+        """
+        try:
+            return await self._post(what, seconds, content)
+        except Refused as refused:
+            if not self._access.username and _NO_USER in str(refused):
+                advice = "authentication is on, so set driver_config.username and password"
+                raise Refused(refused.code, f"{refused}: {advice}") from None
+            if not self._access.username or not any(text in str(refused) for text in _NEEDS_TOKEN):
+                raise
+        self._token = None
+        await self.log_in(seconds)
+        return await self._post(what, seconds, content)
+
+    async def status(self, seconds: float) -> Status:
+        """Return the member's status.
+
+        :raises ValueError: the reply is malformed.
+        """
+        return status_in(await self.call("maintenance/status", seconds))
+
+    async def metrics(self, seconds: float) -> Optional[str]:
+        """Return the member's metrics in the Prometheus text format, or None if the port serves no etcd metrics."""
+        _status, body = await self._connection.request("/metrics", None, {}, seconds)
+        return body.decode("utf-8", "replace") if b"\netcd_server_" in body else None
 
     async def read_lines(self, what: str, seconds: float, take: Callable[[bytes], None]) -> None:
-        """Hand each line of a long answer to ``take``, in a thread.
+        """Pass each line of a streamed reply to ``take``, in a thread.
 
-        :raises UnreachableError: it broke off, or took longer.
+        :raises UnreachableError: the reply was interrupted, or took longer than ``seconds``.
         """
-        if self.access.username:
-            await self._log_in(seconds)
-        deadline = asyncio.get_running_loop().time() + seconds
-        self.close()
-        connection = self._connection = await to_thread(lambda: self._connect(_SILENCE))
-        try:
-            await before(deadline, to_thread(lambda: self._stream_lines(connection, what, take)))
-        except DeadlinePassed:
-            raise NoAnswer(f"{self} took longer than {seconds:g} s") from None
-        finally:
-            self._abandon()
+        await self.log_in(seconds)
+        await self._connection.stream(f"/v3/{what}", self._headers, seconds, take)
 
-    def _stream_lines(self, connection: http.client.HTTPConnection, what: str, take: Callable[[bytes], None]) -> None:
+    async def log_in(self, seconds: float) -> None:
+        """Get a token, unless there is one already or no user name is configured."""
+        if not self._access.username or self._token is not None:
+            return
         try:
-            connection.request("POST", f"/v3/{what}", b"{}", self._headers)
-            with connection.getresponse() as response:
-                while line := response.readline(_MAX_BYTES):
-                    take(line)
-        except (OSError, http.client.HTTPException) as error:
-            raise NoAnswer(f"{self} broke off: {_why(error)}") from None
+            self._token = await self._authenticate(seconds)
+        except Refused as refused:
+            if FOR_LEARNER not in str(refused):
+                raise
+            await self._log_in_at_voter(seconds)
+        else:
+            if self not in self._access.voters:
+                self._access.voters.append(self)
+
+    def close(self) -> None:
+        self._connection.close()
+
+    async def _authenticate(self, seconds: float) -> str:
+        """Return a new token, or an empty string if authentication is off."""
+        credentials = {"name": self._access.username, "password": self._access.password}
+        try:
+            return str((await self._post("auth/authenticate", seconds, credentials)).get("token", ""))
+        except Refused as refused:
+            if _AUTH_IS_OFF in str(refused):
+                return ""
+            if refused.code != UNAVAILABLE or FOR_LEARNER in str(refused):
+                raise
+        except NoAnswer as error:
+            if not error.silent:
+                raise
+        raise NoQuorum("it runs but cannot reach a quorum, which etcd needs for a login: bring back enough voters")
+
+    async def _log_in_at_voter(self, seconds: float) -> None:
+        """Get a token for a learner, which refuses logins but accepts the tokens of its cluster's voters."""
+        voters = self._access.voters
+
+        async def has_voter() -> bool:
+            return bool(voters)
+
+        await until(has_voter, seconds)  # the members are read concurrently
+        for known in reversed(tuple(voters)):
+            with contextlib.closing(known.copy()) as voter:
+                try:
+                    self._token = await voter._authenticate(seconds)
+                except (UnreachableError, Refused):
+                    voters[:] = [one for one in voters if one is not known]
+                    continue
+            with contextlib.suppress(Refused):  # the voter may belong to another cluster
+                await self._post("maintenance/status", seconds, {})
+                return
+        self._token = None
+        raise NoAnswer("it is a learner, which refuses logins, and no listed voter issued a token that it accepts")
 
     @property
     def _headers(self) -> dict[str, str]:
-        return {"Authorization": self._token} if self._token else {}
+        # Without Accept, etcd takes the common name of its own certificate for the user, and demands no token.
+        accept = {"Accept": "application/json"} if self._access.username else {}
+        return {**accept, "Authorization": self._token} if self._token else accept
 
-    def close(self) -> None:
-        if self._connection:
-            self._connection.close()
-            self._connection = None
-
-    async def _log_in(self, seconds: float) -> None:
-        self._token = None
-        given = {"name": self.access.username, "password": self.access.password}
-        self._token = str((await self._call("auth/authenticate", seconds, given)).get("token", ""))
-
-    async def _call(self, what: str, seconds: float, content: Mapping[str, Any]) -> Mapping[str, Any]:
-        status, body = await self._exchange("POST", f"/v3/{what}", json.dumps(content).encode(), seconds)
+    async def _post(self, what: str, seconds: float, content: Mapping[str, Any]) -> Mapping[str, Any]:
+        status, body = await self._connection.request(
+            f"/v3/{what}", json.dumps(content).encode(), self._headers, seconds
+        )
         try:
-            answer = json.loads(body)
+            reply = json.loads(body)
         except (ValueError, RecursionError):
-            answer = None
-        if not isinstance(answer, dict):
-            raise NoAnswer(f"what answers on {self} is not etcd's JSON gateway (HTTP {status})")
+            reply = None
+        if not isinstance(reply, dict):
+            raise NoAnswer(self._not_the_gateway(status, body))
         if status != 200:
-            code = answer.get("code")
-            text = one_line(str(answer.get("message") or answer.get("error") or f"HTTP {status}"))
+            code = reply.get("code")
+            text = one_line(str(reply.get("message") or reply.get("error") or f"HTTP {status}"))
             raise Refused(code if isinstance(code, int) else 0, text)
-        return answer
+        return reply
 
-    async def _exchange(self, method: str, path: str, body: Optional[bytes], seconds: float) -> tuple[int, bytes]:
-        deadline = asyncio.get_running_loop().time() + seconds
-        # A step of its own, so that it is certain whether a request may have been sent.
-        is_connected = False
-        try:
-            connection = self._connection or await before(deadline, to_thread(lambda: self._connect(seconds)))
-            self._connection = connection
-            is_connected = True
-            return await before(deadline, to_thread(lambda: self._ask(connection, method, path, body)))  # type: ignore[no-any-return]
-        except DeadlinePassed:
-            self._abandon()
-            raise (NoAnswer if is_connected else NotConnected)(
-                f"no answer from {self} within {seconds:g} s", silent=is_connected
-            ) from None
-        except asyncio.CancelledError:
-            self._abandon()
-            raise
-
-    def _ask(
-        self, connection: http.client.HTTPConnection, method: str, path: str, body: Optional[bytes]
-    ) -> tuple[int, bytes]:
-        is_whole = False
-        try:
-            connection.request(method, path, body, self._headers)
-            with connection.getresponse() as response:
-                content = response.read(_MAX_BYTES + 1)
-                if len(content) > _MAX_BYTES:
-                    raise NoAnswer(f"the answer of {self} is larger than {_MAX_BYTES >> 20} MiB")
-                if response.length:
-                    raise NoAnswer(f"{self} broke off: its answer is cut off")
-                is_whole = True
-                return response.status, content
-        except socket.timeout:
-            # On a busy machine it comes before the event loop notices that the time is over.
-            raise DeadlinePassed from None
-        except (OSError, http.client.HTTPException) as error:
-            raise NoAnswer(f"{self} broke off: {_why(_alert(connection) or error)}") from None
-        finally:
-            # An answer that comes late must not be taken for that of the next request.
-            if not is_whole:
-                connection.close()
-            if connection.sock is None and self._connection is connection:
-                self._connection = None
-
-    def _connect(self, seconds: float) -> http.client.HTTPConnection:
-        tls = self.access.tls
-        if tls:
-            tls.context.check_hostname = tls.check_hostname
-            connection: http.client.HTTPConnection = http.client.HTTPSConnection(
-                self.host, self.port, timeout=seconds, context=tls.context
-            )
-        else:
-            connection = http.client.HTTPConnection(self.host, self.port, timeout=seconds)
-        try:
-            connection.connect()
-        except (OSError, UnicodeError) as error:
-            connection.close()
-            raise NotConnected(f"{self}: {_why(error)}") from None
-        return connection
-
-    def _abandon(self) -> None:
-        """Wake the thread that waits for the member."""
-        connection, self._connection = self._connection, None
-        if connection and connection.sock:
-            with contextlib.suppress(OSError):
-                connection.sock.shutdown(socket.SHUT_RDWR)
+    def _not_the_gateway(self, status: int, body: bytes) -> str:
+        """Explain a reply that is not JSON. Only etcd's own errors are quoted: another server may echo the request."""
+        text = " ".join(body[:4096].decode("utf-8", "replace").split())
+        advice = next((advice for part, advice in _ADVICE.items() if part in text), None)
+        if not advice:
+            advice = "check the node's port and driver_config.client_port"
+            return f"{self} is not etcd's JSON gateway (HTTP {status}): {advice}"
+        return f"the JSON gateway at {self} cannot be used (HTTP {status}: {one_line(text)[:_MAX_QUOTED]}). {advice}"
 
     def __str__(self) -> str:
-        return Endpoint(self.host, self.port).authority
-
-
-def _alert(connection: http.client.HTTPConnection) -> Optional[ssl.SSLError]:
-    """What a member that refuses our certificate has said. With TLS 1.3 it does so only after our first words."""
-    if isinstance(connection.sock, ssl.SSLSocket):
-        try:
-            connection.sock.recv(1)
-        except ssl.SSLError as alert:
-            return alert
-        except OSError:
-            pass
-    return None
-
-
-def _why(error: Exception) -> str:
-    if isinstance(error, ssl.SSLCertVerificationError):
-        return f"its certificate is not accepted: {error.verify_message} (driver_config.tls)"
-    if isinstance(error, ssl.SSLError):
-        return f"TLS failed: {(error.reason or str(error)).lower().replace('_', ' ')} (driver_config.tls)"
-    if isinstance(error, http.client.RemoteDisconnected):
-        return "it closed the connection without an answer; does it want TLS (driver_config.tls)?"
-    if isinstance(error, http.client.HTTPException):
-        return "it does not speak HTTP"
-    return getattr(error, "strerror", None) or str(error) or type(error).__name__
+        return str(self._connection)

@@ -1,23 +1,26 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Determines the client port and the peer port of a node. No I/O.
+"""Parses and checks the ports and peer addresses that a topology gives for etcd nodes. No I/O.
 
-A port in ``driver_config`` comes first, then the node's own, then etcd's default.
+A value in ``driver_config`` comes first, then the node's own value, then etcd's default.
 """
 
 from __future__ import annotations
 
-from typing import Any, Mapping, Optional, Sequence
+import re
+from typing import Any, Mapping, Sequence
 
-from ..._model.addresses import same_text
-from ..._model.endpoints import HTTP, port_of
+from ..._model.addresses import canonical, same_text, usable
+from ..._model.endpoints import HTTP, Endpoint, parse_endpoint
 from ..._model.errors import OptionError
+from ..._model.names import why_not_a_host
 from ..._model.nodes import Node
 from ..._model.options import overridden_ports
-from ..common.member_lists import Member, NodePorts, host_of, ports_in
+from ..common.member_lists import host_of
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
+_PEER_FORMS = "write it as 10.0.1.4, [fd00::4]:2380 or https://kv4.example.net:2380, or as a list of these"
 
 
 def client_port_of(node: Node, config: Mapping[str, Any]) -> int:
@@ -25,40 +28,61 @@ def client_port_of(node: Node, config: Mapping[str, Any]) -> int:
     return int(config["client_port"] or node.known_port or CLIENT_PORT)
 
 
-def ports_of(node: Node, queried: int, config: Mapping[str, Any], members: Sequence[Member]) -> NodePorts:
-    """Return the ports of a node that is queried on port ``queried``."""
-    client = None if config["client_port"] else node.known_port
-    hosts = {same_text(host) for host in (host_of(node), node.name.rpartition("@")[2])}
-    listed = {port for port in (node.port, node.peer_port) if port and port != queried}
-    peer = config["peer_port"] or node.peer_port or _derived_peer_port(client, members)
-    return NodePorts(client, peer, frozenset((host, port) for host in hosts for port in listed))
+def peer_addresses_of(node: Node, config: Mapping[str, Any]) -> list[Endpoint]:
+    """Return the peer addresses that the topology gives for a node, if any."""
+    by_name = {str(name): value for name, value in (config["peer_addresses"] or {}).items()}
+    given = by_name.get(node.name) or node.peer_address
+    return _peer_endpoints("peer_address", given) if given else []
+
+
+def check_peer_addresses(option: str, value: Mapping[Any, Any]) -> None:
+    """Check the option ``peer_addresses``. etcd stores a peer URL in an update without validating it."""
+    for name, given in value.items():
+        _peer_endpoints(f"{option}[{str(name)!r}]", given)
 
 
 def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
     """Check the nodes of a static list against ``driver_config``, and return warnings.
 
-    :raises OptionError: an HTTP URL contradicts ``tls``, or two entries with ports lead to the same endpoint.
+    :raises OptionError: an HTTP URL contradicts ``tls``, two entries with ports lead to the same endpoint, or a peer
+        address is malformed.
     """
     seen: dict[tuple[str, int], Node] = {}
     for index, node in enumerate(nodes):
         option = f"config.nodes[{index}]"
         if node.scheme == HTTP and config["tls"] is not None:
             raise OptionError(option, "is an http URL, but driver_config.tls is set: write https, or remove tls")
+        if node.peer_address:
+            ports = {one.port for one in _peer_endpoints(f"{option}.peer_address", node.peer_address)}
+            if node.peer_port and not ports & {None, node.peer_port}:
+                raise OptionError(option, "has different ports in peer_address and peer_port: keep one")
         port = client_port_of(node, config)
         first = seen.setdefault((same_text(host_of(node)), port), node)
         if first is not node and (first.known_port or node.known_port):
             overrides = config["client_port"] and first.port != node.port
-            way = "remove driver_config.client_port" if overrides else "list each member once"
-            raise OptionError(option, f"{node.name!r} and {first.name!r} are both queried on port {port}: {way}")
+            remedy = "remove driver_config.client_port" if overrides else "list each member once"
+            raise OptionError(option, f"{node.name!r} and {first.name!r} are both queried on port {port}: {remedy}")
     return [
         *overridden_ports("client_port", config["client_port"], {node.name: node.known_port for node in nodes}),
         *overridden_ports("peer_port", config["peer_port"], {node.name: node.peer_port for node in nodes}),
     ]
 
 
-def _derived_peer_port(client: Optional[int], members: Sequence[Member]) -> Optional[int]:
-    """Return the peer port that is as far from the client port as it is on all members, such as 22380 for 22379."""
-    if client is None or client == CLIENT_PORT:
-        return PEER_PORT
-    distances = {peer - own for one in members for peer in ports_in(one.peers) for own in ports_in(one.clients)}
-    return port_of(client + distances.pop()) if len(distances) == 1 else None
+def _peer_endpoints(option: str, given: Any) -> list[Endpoint]:
+    """Parse one or more peer addresses, given as a list or separated by commas.
+
+    :raises OptionError: there is no address, or one is malformed.
+    """
+    texts = given if isinstance(given, (list, tuple)) else [given]
+    if not all(isinstance(text, str) for text in texts):
+        raise OptionError(option, f"is not an address: {_PEER_FORMS}")
+    try:
+        endpoints = [parse_endpoint(part) for text in texts for part in re.findall(r"[^,\s]+", text)]
+    except ValueError as error:
+        raise OptionError(option, f"{error}: {_PEER_FORMS}") from None
+    if not endpoints:
+        raise OptionError(option, f"is empty: {_PEER_FORMS}")
+    for host, _port, _scheme in endpoints:
+        if "%" in host or why_not_a_host(host) or (canonical(host) and not usable([host])):
+            raise OptionError(option, f"has no host that other members can connect to: {_PEER_FORMS}")
+    return endpoints

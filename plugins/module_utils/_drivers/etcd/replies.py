@@ -35,78 +35,78 @@ class Alarm(NamedTuple):
     member: str
 
 
-def status_in(answer: Mapping[str, Any]) -> Status:
+def status_in(reply: Mapping[str, Any]) -> Status:
     """Parse the reply to ``maintenance/status``.
 
     :raises ValueError: the reply is malformed.
     """
-    header = answer.get("header")
+    header = reply.get("header")
     if not isinstance(header, Mapping):
-        raise ValueError("it has no header")
-    leader = _id(answer.get("leader", 0))
-    figures = {key: _number(answer[key]) for key in ("dbSize", "raftTerm", "raftIndex") if key in answer}
+        raise ValueError("the status has no header")
+    leader = _id(reply.get("leader", 0))
+    figures = {key: _number(reply[key]) for key in ("dbSize", "raftTerm", "raftIndex") if key in reply}
     details = Details(
-        version=str(answer.get("version", "")) or None,
+        version=str(reply.get("version", "")) or None,
         db_size=figures.get("dbSize"),
         raft_term=figures.get("raftTerm"),
         raft_index=figures.get("raftIndex"),
     )
     member, cluster = _id(header["member_id"]), _id(header["cluster_id"])
-    return Status(member, cluster, None if leader == "0" else leader, bool(answer.get("isLearner")), details)
+    return Status(member, cluster, None if leader == "0" else leader, bool(reply.get("isLearner")), details)
 
 
-def list_in(answer: Mapping[str, Any]) -> tuple[Member, ...]:
+def list_in(reply: Mapping[str, Any]) -> tuple[Member, ...]:
     """Parse the reply to ``cluster/member/list`` into members sorted by id.
 
     :raises ValueError: the reply is malformed.
     """
-    members = answer.get("members")
+    members = reply.get("members")
     if not isinstance(members, list) or not 0 < len(members) <= _MOST_MEMBERS:
-        raise ValueError("it lists no members")
-    return tuple(sorted(map(_listed, members), key=lambda member: int(member.id, 16)))
+        raise ValueError("the member list is empty or too long")
+    return tuple(sorted(map(_member, members), key=lambda member: int(member.id, 16)))
 
 
-def alarms_in(answer: Mapping[str, Any]) -> frozenset[Alarm]:
+def alarms_in(reply: Mapping[str, Any]) -> frozenset[Alarm]:
     """Parse the reply to ``maintenance/alarm``.
 
     :raises ValueError: the reply is malformed.
     """
-    alarms = answer.get("alarms", [])
+    alarms = reply.get("alarms", [])
     if not isinstance(alarms, list) or not all(isinstance(alarm, Mapping) for alarm in alarms):
-        raise ValueError("its alarms are no list")
+        raise ValueError("the alarms are not a list")
     return frozenset(Alarm(str(alarm.get("alarm", "")), _id(alarm.get("memberID", 0))) for alarm in alarms)
 
 
 def connected_in(metrics: str) -> frozenset[str]:
-    """The ids of the other members to which this one has a connection, by its metrics.
+    """Return the ids of the peers that a member is connected to, according to its metrics.
 
-    A killed member is missing at once and a frozen one after 5 s. One that had died before this one started was never
-    in it (measured on 3.4.23).
+    A killed peer is missing at once, and a frozen peer after 5 s. A peer that does not listen at its registered peer
+    URL is missing too, even if it has connected to the member (measured on 3.4.23).
     """
     return frozenset(f"{int(remote, 16):x}" for remote in _ACTIVE.findall(metrics))
 
 
-def _listed(member: Any) -> Member:
+def _member(member: Any) -> Member:
     if not isinstance(member, Mapping):
-        raise ValueError("a member is no object")
+        raise ValueError("a member is not an object")
     return Member(
         _id(member.get("ID")),
         str(member.get("name", "")),
-        _texts(member.get("peerURLs", [])),
-        _texts(member.get("clientURLs", [])),
+        _urls(member.get("peerURLs", [])),
+        _urls(member.get("clientURLs", [])),
         voter=not member.get("isLearner"),
         started=bool(member.get("name")),
     )
 
 
-def _texts(value: Any) -> tuple[str, ...]:
+def _urls(value: Any) -> tuple[str, ...]:
     if not isinstance(value, Sequence) or isinstance(value, str) or not all(isinstance(item, str) for item in value):
-        raise ValueError("a list of URLs is none")
+        raise ValueError("a member's URLs are not a list of strings")
     return tuple(value)
 
 
 def decimal(member_id: str) -> str:
-    """Return an id as requests take it."""
+    """Convert a hexadecimal id to the decimal string that requests need."""
     return str(int(member_id, 16))
 
 
@@ -117,5 +117,5 @@ def _id(value: Any) -> str:
 def _number(value: Any) -> int:
     number = int(value) if isinstance(value, (int, str)) and not isinstance(value, bool) else -1
     if not 0 <= number < 1 << 64:
-        raise ValueError(f"{value!r} is no id")
+        raise ValueError(f"{value!r} is not an unsigned 64-bit number")
     return number

@@ -6,21 +6,24 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Iterator, Mapping, Optional, Sequence
+from typing import Iterator, Mapping, Optional
 
-from ..._model.addresses import canonical
-from ..._model.member_table import UNSTARTED, Entry, MemberTable
-from ..common.member_lists import ClusterSnapshot, Member, MemberReport, hosts_in, voters_text
+from ..._model.member_table import DEAD, UNSTARTED, Entry, MemberTable
+from ..._model.nodes import Node
+from ..._model.reasons import Reason
+from ..common.member_lists import ClusterSnapshot, Member, MemberReport, voters_text
+from .layout import Layout, Move, start_advice
+from .ports import peer_addresses_of
 from .replies import Alarm
 
-_TRIED = ("3.4.", "3.5.")
+_SUPPORTED = ("3.4.", "3.5.", "3.6.", "3.7.")
 
 
 @dataclass(frozen=True)
 class MemberStatus(MemberReport):
     """What one member reported. A learner reports no ``members``.
 
-    It is ``proven`` if a request passed through the Raft log. That request returns the ``alarms`` of all members.
+    It is ``proven`` if a request was committed to the Raft log. That request returns the ``alarms`` of all members.
     """
 
     alarms: frozenset[Alarm] = frozenset()
@@ -29,99 +32,139 @@ class MemberStatus(MemberReport):
 Snapshot = ClusterSnapshot[MemberStatus]
 
 
-def annotated(table: MemberTable, snapshot: Snapshot) -> MemberTable:
-    """Return the table with etcd's doubts and notes, and with advice for unstarted members and foreign nodes."""
+def annotated(table: MemberTable, snapshot: Snapshot, layout: Layout, nodes: Mapping[str, Node]) -> MemberTable:
+    """Return the table with etcd's doubts and notes, and with advice for each member or node that needs an operator.
+
+    :param nodes: the desired nodes, by name.
+    """
     members = snapshot.main.members
+    notes = [_unsupported_version(snapshot), *_unused_options(snapshot, layout, nodes), _no_space(snapshot)]
     return replace(
         table,
-        entries=tuple(_with_start(entry, member, snapshot) for entry, member in zip(table.entries, members)),
+        entries=tuple(
+            _with_advice(entry, member, snapshot, layout, nodes.get(entry.name))
+            for entry, member in zip(table.entries, members)
+        ),
         doubt=_doubt(table, snapshot),
-        strangers={name: _foreign_advice(report, snapshot.main) for name, report in snapshot.strangers.items()},
-        note="; ".join(filter(None, [_untried(snapshot), *_not_lost(snapshot), _no_space(snapshot)])),
+        strangers={
+            name: _foreign_advice(report, snapshot.main, table.by_name.get(name))
+            for name, report in snapshot.strangers.items()
+        },
+        barred=dict(_without_peer_url([nodes[name] for name in sorted(table.missing)], layout)),
+        note="; ".join(filter(None, notes)),
     )
+
+
+def _with_advice(entry: Entry, member: Member, snapshot: Snapshot, layout: Layout, node: Optional[Node]) -> Entry:
+    command = f"run: etcdctl member remove {member.id}"
+    if member.id in snapshot.responding:
+        entry = entry._replace(to_remove=f"To remove it by hand, {command}")
+    else:
+        entry = entry._replace(to_remove=f"If it is gone for good, add {member.id} to driver_config.lost, or {command}")
+    if entry.state == DEAD:
+        todo = f"The other members have lost member {member.id} too: start it again. {_if_wiped(member.id)}"
+        return entry._replace(todo=todo)
+    if entry.state == UNSTARTED and member.peers:
+        options = layout.start_options(member, snapshot.main.members, entry.name, node)
+        todo = start_advice(member, options)
+        given = {one.host for one in peer_addresses_of(node, layout.config)} if node else set()
+        if given - set(member.hosts):
+            todo += f". To add it again with its configured peer address, add {member.id} to driver_config.lost"
+        return entry._replace(todo=todo, start=tuple(options.items()))
+    if entry.peer_problem:
+        move = layout.move(node, member) if node else Move()
+        is_updated = move.is_certain and snapshot.responding[member.id].proven and layout.config["update_peer_urls"]
+        return entry._replace(peer_problem=_peer_problem(member, move), new_peers=move.urls if is_updated else ())
+    return entry
+
+
+def _if_wiped(member_id: str) -> str:
+    return f"If its data is gone, add {member_id} to driver_config.lost, and the node is added again as a new member"
+
+
+def _peer_problem(member: Member, move: Move) -> str:
+    """Explain why the other members cannot reach a member that responds, and how to fix it."""
+    role = "member" if member.voter else "learner"
+    problem = f"{role} {member.id} runs, but is unreachable for its peers at {','.join(member.peers)}"
+    check = "check the network, the firewall, DNS and the peer certificates"
+    if not member.voter:
+        # An update would turn the learner into a voter in the member list, but not in Raft.
+        return (
+            f"{problem}, so it is not promoted: {check}. If it has moved, stop it and add {member.id} to "
+            "driver_config.lost"
+        )
+    command = f"etcdctl member update {member.id} --peer-urls={','.join(move.urls) or 'URL'}"
+    if move.is_certain:
+        return f"{problem}. Its address has changed: set driver_config.update_peer_urls: true, or run: {command}"
+    return f"{problem}: {check}. If it has moved, run: {command}"
+
+
+def _without_peer_url(missing: list[Node], layout: Layout) -> Iterator[tuple[str, tuple[Reason, str]]]:
+    """Yield the name of each missing node that has no usable peer URL, with the reason."""
+    for node in missing:
+        try:
+            layout.peer_urls(node)
+        except ValueError as error:
+            yield node.name, (Reason.PEER_URL, str(error))
+
+
+def _foreign_advice(report: MemberStatus, main: MemberStatus, entry: Optional[Entry]) -> str:
+    """Explain a node that responds but is not a member.
+
+    :param entry: the member that is registered at the node's address, if there is one.
+    """
+    if report.cluster == main.cluster:
+        problem = "it was removed from this cluster and is still running"
+    else:
+        problem = f"it belongs to another cluster (id {report.cluster}; this cluster is {main.cluster})"
+    advice = f"{problem}. To make it join, stop it and move its data directory away"
+    if entry and entry.state != UNSTARTED:
+        return f"{advice}. This cluster still has member {entry.id} at its address. {_if_wiped(entry.id)}"
+    return f"{advice}. The next run prints its start options"
 
 
 def _doubt(table: MemberTable, snapshot: Snapshot) -> str:
     if not any(report.proven for report in snapshot.responding.values()):
-        return f"no request passes through etcd's log: {voters_text(table.entries)}"
-    damaged = _alarmed("CORRUPT", snapshot)
+        return f"etcd cannot commit requests: {voters_text(table.entries)}. Bring back enough voters"
+    damaged = _members_with_alarm("CORRUPT", snapshot)
     if damaged:
-        return f"the data of {damaged} differs from that of the others (CORRUPT), so nobody joins or leaves"
+        return (
+            f"the data of {damaged} differs from the other members' data (CORRUPT). No member is added or removed "
+            "until it is repaired and you have run: etcdctl alarm disarm"
+        )
     return table.doubt
 
 
-def _untried(snapshot: Snapshot) -> str:
+def _unsupported_version(snapshot: Snapshot) -> str:
     for report in snapshot.responding.values():
         version = report.details.version
-        if version and not version.startswith(_TRIED):
-            return f"a member runs etcd {version}, with which this driver was never tried (it was with 3.4 and 3.5)"
+        if version and not version.startswith(_SUPPORTED):
+            return f"a member runs etcd {version}, and this driver is written for etcd 3.4 to 3.7"
     return ""
 
 
-def _not_lost(snapshot: Snapshot) -> Iterator[str]:
-    """Yield a note on each id in ``lost`` that is unknown, or whose member responds and would be removed once down."""
+def _unused_options(snapshot: Snapshot, layout: Layout, nodes: Mapping[str, Node]) -> Iterator[str]:
+    """Yield a note on each entry of ``lost`` or ``peer_addresses`` that matches nothing, or is dangerous to keep."""
     unknown = sorted(snapshot.lost - snapshot.main.ids)
     if unknown:
-        yield f"driver_config.lost: no member has the id {', '.join(unknown)}, so take it out"
+        yield f"driver_config.lost: no member has the id {', '.join(unknown)}, so remove it from the option"
     for number in sorted(snapshot.lost & snapshot.responding.keys()):
-        name = snapshot.names[number]
-        yield f"driver_config.lost: {name} answers, so take {number} out: else it goes once it is down"
+        yield (
+            f"driver_config.lost: {snapshot.names[number]} is running, so remove {number} from the option. Otherwise "
+            "the member is removed the next time it is down"
+        )
+    unlisted = sorted(set(map(str, layout.config["peer_addresses"] or ())) - nodes.keys())
+    if unlisted:
+        yield f"driver_config.peer_addresses: the source lists no node named {', '.join(unlisted)}"
 
 
 def _no_space(snapshot: Snapshot) -> str:
-    full = _alarmed("NOSPACE", snapshot)
-    way = "compact and defragment it, and then run etcdctl alarm disarm"
-    return f"etcd takes no writes, since the database of {full} has reached its quota (NOSPACE): {way}" if full else ""
+    full = _members_with_alarm("NOSPACE", snapshot)
+    remedy = "compact and defragment it, and then run: etcdctl alarm disarm"
+    problem = f"etcd refuses all writes, because the database of {full} has reached its quota (NOSPACE)"
+    return f"{problem}: {remedy}" if full else ""
 
 
-def _alarmed(kind: str, snapshot: Snapshot) -> str:
-    """Name the members that have an alarm of this kind."""
+def _members_with_alarm(kind: str, snapshot: Snapshot) -> str:
     alarms = snapshot.main.alarms
     return ", ".join(sorted(snapshot.names.get(alarm.member, "a member") for alarm in alarms if alarm.kind == kind))
-
-
-def _foreign_advice(report: MemberStatus, main: MemberStatus) -> str:
-    if report.cluster == main.cluster:
-        what = "it was removed from this cluster and still runs"
-    else:
-        what = f"it is in another cluster (id {report.cluster}, this one is {main.cluster})"
-    return f"{what}: if it is to join, stop it and delete its data; the next run adds it, and says how to start it"
-
-
-def _with_start(entry: Entry, member: Member, snapshot: Snapshot) -> Entry:
-    if entry.state != UNSTARTED or not member.peers:
-        return entry
-    start = start_of(snapshot.main.members, member.peers[0], entry.name, snapshot.ports_of(entry.name).client)
-    return entry._replace(todo=start_advice(start), start=tuple(start.items()))
-
-
-def peer_url_of(members: Sequence[Member], host: str, port: int) -> str:
-    """Return the peer URL of a new member. It uses https if any member does: a mix means a migration to https."""
-    is_encrypted = any(url.startswith("https:") for member in members if member.name for url in member.peers)
-    return f"{'https' if is_encrypted else 'http'}://{f'[{host}]' if ':' in host else host}:{port}"
-
-
-def start_of(members: Sequence[Member], peer_url: str, name: str, client_port: Optional[int] = None) -> dict[str, str]:
-    """Return the environment variables with which etcd has to be started on a newly added member."""
-    others = [f"{member.name}={url}" for member in members if member.name for url in member.peers]
-    host = next(iter(hosts_in([peer_url])), "")
-    shown = f"[{host}]" if ":" in host else host
-    # etcd listens on addresses, not on names.
-    listens = shown if canonical(host) else "0.0.0.0"  # noqa: S104 - as the host's own name has it
-    client = next((url for member in members for url in member.clients), "http://:2379")
-    scheme, port = client.partition("://")[0], client_port or client.rpartition(":")[2].strip("/")
-    return {
-        "ETCD_NAME": name,
-        "ETCD_LISTEN_PEER_URLS": peer_url.replace(shown, listens),
-        "ETCD_LISTEN_CLIENT_URLS": f"{scheme}://{listens}:{port}",
-        "ETCD_ADVERTISE_CLIENT_URLS": f"{scheme}://{shown}:{port}",
-        "ETCD_INITIAL_ADVERTISE_PEER_URLS": peer_url,
-        "ETCD_INITIAL_CLUSTER": ",".join([*others, f"{name}={peer_url}"]),
-        "ETCD_INITIAL_CLUSTER_STATE": "existing",
-    }
-
-
-def start_advice(start: Mapping[str, str]) -> str:
-    """Turn the variables from :func:`start_of` into advice with command line options."""
-    options = (f"--{key[len('ETCD_') :].lower().replace('_', '-')} {value}" for key, value in start.items())
-    return f"start etcd there with an empty data directory and {' '.join(options)}"

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cluster keeps one table of its members, and changes it by a vote.
+"""Rules for a cluster that keeps one member table and changes it by a majority vote.
 
-So one change is made at a time, and each only while most voters run and agree. The dead go first, since each of them
-costs the others a vote. Then newcomers join, one after the other, without a vote until they have caught up. A member
-that runs goes last, alone, and only if the others have a quorum without it.
+One change is made at a time, and only while a majority of the voters runs and agrees. Dead members are removed first,
+because each of them raises the quorum without voting. Then new nodes join one by one, as learners until they have
+caught up. A running voter is removed last, and only if the other voters keep their quorum.
 """
 
 from __future__ import annotations
@@ -20,15 +20,13 @@ from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
 from ..._model.reasons import Operation, Reason
 from ..base import Obstacle, Rules, refused
 
-_CANNOT_MAKE_IT = frozenset({RUNS, DEAD})
-"""The states of a member that has nothing to pass on."""
+_NO_REQUEST_IN_FLIGHT = frozenset({RUNS, DEAD})
+"""The states in which a member cannot still forward an earlier request to the leader."""
 
 
 @dataclass(frozen=True)
 class Table(Rules):
-    """
-    min_tolerance, drain: the options of the policy.
-    """
+    """The rules of a voting cluster. ``min_tolerance`` and ``drain`` are the policy options of these names."""
 
     guarded: ClassVar[bool] = True
     keeps_table: ClassVar[bool] = True
@@ -38,112 +36,138 @@ class Table(Rules):
     drain: bool = False
 
     def is_settled(self, asked: str, observation: Observation) -> bool:
-        """A request has passed through the log since, so what is not on the list now never will be: unless the member
-        that was asked still has it to pass on."""
+        """Return True if a change that was requested from the member ``asked`` can no longer happen.
+
+        A later request has been committed, so only an unresponsive member could still forward the change.
+        """
         table = observation.member_table
         if not table or table.doubt:
             return False
         entry = next((one for one in table.entries if asked in (one.id, one.name)), None)
-        return not entry or entry.state in _CANNOT_MAKE_IT
+        return not entry or entry.state in _NO_REQUEST_IN_FLIGHT
 
     def additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         table = observation.member_table
-        known = table.by_name if table else {}
-        obstacle = self._nobody_joins(observation, staying)
-        joining = next((entry.name for entry in known.values() if not entry.voter), None)
+        members = table.by_name if table else {}
+        yield from self._peer_url_actions(observation, wanted, staying)
+        obstacle = self._addition_obstacle(observation, staying)
+        learner = next((entry.name for entry in members.values() if not entry.voter and entry.name in staying), None)
         for node in sorted(wanted):
-            entry, silent = known.get(node), observation.unreachable.get(node)
-            if silent and (silent.answers_as or silent.hopeless):
-                continue  # it is in by another name, or no member could reach it
+            entry, unreachable = members.get(node), observation.unreachable.get(node)
+            if unreachable and (unreachable.answers_as or unreachable.hopeless):
+                continue  # it is a member under another name, or no member could reach it
             if table and node in table.strangers:
                 yield refused(node, Reason.OTHER_CLUSTER, table.strangers[node])
+            elif table and node in table.barred:
+                yield refused(node, *table.barred[node])
             elif entry and entry.state == UNSTARTED:
                 yield refused(node, Reason.AWAITING_START, entry.todo)
-            elif entry and (entry.voter or entry.state != RUNS):
+            elif entry and (entry.voter or entry.state != RUNS or entry.peer_problem):
                 continue
             elif obstacle:
                 yield refused(node, *obstacle)
-            elif not entry and joining:
-                yield refused(node, Reason.CHANGING, f"one member joins after the other, and {joining} is before it")
+            elif not entry and learner:
+                yield refused(node, Reason.CHANGING, _waits_for_learner(learner))
             else:
-                joining = node
-                why = "it has no vote yet" if entry else "it is not on the list of the members"
+                learner = node
+                why = "it is a learner" if entry else "it is not a member"
                 yield Action(CONNECT, node, Reason.MISSING, asked(table, node), detail=why)
+
+    def _peer_url_actions(
+        self, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
+    ) -> Iterator[Action]:
+        """Yield an update of the peer URL, or a refusal, for each member that its peers cannot reach."""
+        table = observation.member_table
+        obstacle = self.nobody_leaves(observation)
+        for entry in table.entries if table else ():
+            if not entry.peer_problem or entry.name not in staying:
+                continue
+            if not entry.new_peers or entry.name not in wanted:
+                yield refused(entry.name, Reason.PEER_URL, entry.peer_problem)
+            elif obstacle:
+                yield refused(entry.name, *obstacle)
+            else:
+                detail = f"its peer URL becomes {','.join(entry.new_peers)}"
+                yield Action(CONNECT, entry.name, Reason.PEER_URL, asked(table, entry.name), detail=detail)
 
     def nobody_leaves(self, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
         if not table:
-            return Obstacle(Reason.NO_QUORUM, "no member says who is in the cluster")
+            return Obstacle(Reason.NO_QUORUM, "no member returned a member list")
         if table.doubt:
             return Obstacle(Reason.PARTITIONED if table.parted else Reason.NO_QUORUM, table.doubt)
-        unstarted = [entry for entry in table.voters if entry.state == UNSTARTED]
-        if unstarted:
-            name, number = unstarted[0].name, unstarted[0].id
-            return Obstacle(
-                Reason.UNSTARTED, f"{name} (id {number}) has a vote and has never started: {unstarted[0].todo}"
-            )
+        for entry in table.voters:
+            if entry.state == UNSTARTED:
+                problem = f"voting member {entry.name} has never started, which blocks all other changes"
+                return Obstacle(Reason.UNSTARTED, _with_remedy(f"{problem}: {entry.todo}", entry))
         return None
 
-    def _nobody_joins(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
-        """Why no node may be added now.
+    def _addition_obstacle(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
+        """Return why no node may be added or promoted now.
 
-        :param staying: without the members that are removed before.
+        :param staying: the members that are not removed first.
         """
-        table = observation.member_table
-        for entry in table.voters if table else ():
-            if entry.state != RUNS and entry.name in staying:
-                why = f"{entry.name} has a vote and gives no answer: nobody new is taken until it does or is removed"
-                return self.nobody_leaves(observation) or Obstacle(Reason.CHANGING, why)
-        return self.nobody_leaves(observation)
+        obstacle, table = self.nobody_leaves(observation), observation.member_table
+        for entry in table.voters if table and not obstacle else ():
+            if entry.name in staying and (entry.state != RUNS or entry.peer_problem):
+                return Obstacle(Reason.CHANGING, _waits_for_voter(entry))
+        return obstacle
 
     def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Why this member may not be removed now: it may be another one than it seems, or may run."""
+        """Return why this member may not be removed now: it may be a listed node, or may be running."""
         entry = _entry(name, observation)
         if not entry:
             return None
         if entry.state == UNSTARTED and not (entry.ours and not entry.voter):
-            return Obstacle(Reason.UNSTARTED, f"somebody has added it (id {entry.id}) and may be about to start it")
+            detail = f"another tool or an operator added it (id {entry.id}) and may be about to start it"
+            return Obstacle(Reason.UNSTARTED, _with_remedy(detail, entry))
         if entry.may_be:
-            detail = f"it may be {entry.may_be}, which gives no answer; it is judged again once that one does"
-            return Obstacle(Reason.UNIDENTIFIED, detail)
+            detail = (
+                f"it may be the listed node {entry.may_be}, which is unreachable, so it stays until that node responds "
+                "or is no longer listed"
+            )
+            return Obstacle(Reason.UNIDENTIFIED, detail if entry.state == RUNS else _with_remedy(detail, entry))
         if entry.state == SILENT:
-            return Obstacle(Reason.NO_ANSWER, f"it gives no answer, but {entry.why}")
+            return Obstacle(Reason.NO_ANSWER, f"it does not respond, but {entry.why}")
         return None
 
     def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
         table, entry = observation.member_table, _entry(name, observation)
         if not table or not entry:
             return
-        why_not = self._stays(entry, going, table) if entry.state == RUNS else None
-        if why_not:
-            yield Action(REFUSE, name, why_not.reason, refused=PRUNE, detail=why_not.detail)
+        obstacle = self._live_removal_obstacle(entry, going, table) if entry.state == RUNS else None
+        if obstacle:
+            yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, asked(table, name), detail=detail)
 
-    def _stays(self, entry: Entry, going: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
-        """Why a member that runs does not go now."""
+    def _live_removal_obstacle(self, entry: Entry, going: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
+        """Return why a running member is not removed now."""
         if not self.drain:
-            return Obstacle(
-                Reason.DRAIN, "it runs: set policy.drain: true to have it hand over what it does and then go"
-            )
-        others = [one for one in table.entries if one.name in going and one != entry]
-        first = [one.name for one in others if one.state == DEAD or _comes_before(one, entry, table)]
-        first += sorted(table.missing) + [one.name for one in table.entries if not one.voter and one != entry]
-        if first:
-            return Obstacle(Reason.CHANGING, f"one change is made after the other, and {first[0]} is before it")
+            return Obstacle(Reason.DRAIN, "it is running: stop it, or set policy.drain: true to drain and remove it")
+        leaving = [one for one in table.entries if one.name in going]
+        first = min(leaving, key=lambda one: _removal_order(one, table), default=entry)
+        if first != entry:
+            return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first.name} is removed first")
         if not entry.voter:
-            return None
+            return None  # a learner does not count towards the quorum, and it keeps other nodes from being added
+        if table.missing:
+            return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has been added")
+        for other in table.entries:
+            if not other.voter:
+                return Obstacle(Reason.CHANGING, _waits_for_learner(other.name))
+            if other.peer_problem and other.state == RUNS and not entry.peer_problem:
+                return Obstacle(Reason.CHANGING, f"it is removed once the other members can reach {other.name}")
         voters, running = len(table.voters) - 1, len(table.running) - 1
         tolerance = running - quorum_of(voters)
         if tolerance < 0:
-            return Obstacle(Reason.NO_QUORUM, f"{running} of {voters} voters would run without it, which is no quorum")
+            detail = f"without it only {running} of {voters} voters would run, which is not a quorum"
+            return Obstacle(Reason.NO_QUORUM, f"{detail}: start or remove the unreachable voters first")
         if tolerance < min(self.min_tolerance, table.tolerance):
-            return Obstacle(
-                Reason.MIN_TOLERANCE,
-                f"without it {tolerance} more may fail, and policy.min_tolerance is {self.min_tolerance}",
-            )
+            detail = f"without it {tolerance} more voters could fail, and policy.min_tolerance is {self.min_tolerance}"
+            return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a member first, or lower the option")
         return None
 
     def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
@@ -158,24 +182,30 @@ class Table(Rules):
         """Return the operation that connects or prunes (``verb``) this node next."""
         if verb == PRUNE:
             return Operation.REMOVE
-        return Operation.PROMOTE if table and node in table.by_name else Operation.ADD_LEARNER
+        entry = table.by_name.get(node) if table else None
+        if not entry:
+            return Operation.ADD_LEARNER
+        return Operation.UPDATE_PEER_URL if entry.voter and entry.peer_problem else Operation.PROMOTE
 
     def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
-        """One change at a time."""
+        """Return one stage for each change, with the removals first."""
         prunes = [(action,) for action in actions if action.kind == PRUNE]
         return (*prunes, *((action,) for action in actions if action.kind == CONNECT))
 
     def guard(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
-        """A member that runs is never removed in a later stage, so one that answers by now has come back."""
+        """Return the actions of a later stage that a new observation no longer allows."""
         found = {action: self._held_back(action, observation) for action in stage}
         return {action: obstacle for action, obstacle in found.items() if obstacle}
 
     def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+        if action.operation == Operation.UPDATE_PEER_URL:
+            return self.nobody_leaves(observation)
         if action.kind == CONNECT:
-            return self._nobody_joins(observation, observation.members)
+            return self._addition_obstacle(observation, observation.members)
         entry = _entry(action.node, observation)
+        # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:
-            return Obstacle(Reason.PRUNE_LIVE, "it answers again")
+            return Obstacle(Reason.PRUNE_LIVE, "it is responding again")
         return self.nobody_leaves(observation) or self.is_unsteady(action.node, observation)
 
 
@@ -183,13 +213,29 @@ def _entry(name: str, observation: Observation) -> Optional[Entry]:
     return observation.member_table.by_name.get(name) if observation.member_table else None
 
 
-def _comes_before(one: Entry, other: Entry, table: MemberTable) -> bool:
-    """Of two that run and go: the leader is the last, since nobody can write while it changes."""
-    return (one.name == table.leader, one.name) < (other.name == table.leader, other.name)
+def _removal_order(entry: Entry, table: MemberTable) -> tuple[bool, bool, bool, bool, str]:
+    """Sort stopped members first, then learners, then voters that their peers cannot reach.
+
+    The leader is last, because writes stall while the leader changes.
+    """
+    return entry.state == RUNS, entry.voter, not entry.peer_problem, entry.name == table.leader, entry.name
+
+
+def _waits_for_learner(name: str) -> str:
+    return f"one change is made at a time, and learner {name} must first be promoted or removed"
+
+
+def _waits_for_voter(entry: Entry) -> str:
+    problem = "cannot be reached by the other members" if entry.peer_problem else "is unreachable"
+    return f"voting member {entry.name} {problem}. No member is added or promoted until that is fixed or it is removed"
+
+
+def _with_remedy(detail: str, entry: Entry) -> str:
+    return f"{detail}. {entry.to_remove}" if entry.to_remove else detail
 
 
 def asked(table: Optional[MemberTable], node: str) -> Optional[str]:
-    """The member that is asked for a change of ``node``: the leader, or another one for the leader itself."""
+    """Return the member on which a change of ``node`` is requested: the leader, or else another running voter."""
     if not table:
         return None
     running = [entry.name for entry in table.running if entry.name != node]

@@ -88,7 +88,7 @@ def test_commands_and_task_files_get_names_and_addresses_as_written() -> None:
         (["a.test:2379/hunter2"], {}, "has a path"),
         (["https://root:hunter2@a.test:2379"], {}, "password"),
         (["root:hunter2@a.test:2379"], {}, "password"),
-        ("https://root:hunter2,x@a.test:2379", {}, "from 1 to 65535"),
+        ("https://root:hunter2,x@a.test:2379", {}, "user name or a password"),
         ([{"name": "a", "address": "https://root:hunter2@a.test"}], {}, "password"),
         ([{"name": "a", "address": "root:hunter2@a.test:2379"}], {}, "is not a host"),
         (["a"], {"policy": {"protect": ["https://root:hunter2@a.test"]}}, "password"),

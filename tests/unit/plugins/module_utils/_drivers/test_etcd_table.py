@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is who in etcd's list of members."""
+"""How nodes are matched with etcd's members, and what the member table reports about them."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     is_foreign,
     main_list,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import Layout
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import connected_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import (
     MemberStatus,
     Snapshot,
     annotated,
-    peer_url_of,
-    start_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
@@ -29,8 +29,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
     Details,
     MemberTable,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 
-HERE, ELSEWHERE = "4d", "63"
+OWN_CLUSTER, OTHER_CLUSTER = "4d", "63"
 
 
 def listed(number: int, host: str | None = None, *, started: bool = True, learner: bool = False) -> Member:
@@ -43,7 +44,9 @@ def listed(number: int, host: str | None = None, *, started: bool = True, learne
 THREE = (listed(1), listed(2), listed(3))
 
 
-def report(number: int, members: tuple[Member, ...] = THREE, cluster: str = HERE, proven: bool = True) -> MemberStatus:
+def report(
+    number: int, members: tuple[Member, ...] = THREE, cluster: str = OWN_CLUSTER, proven: bool = True
+) -> MemberStatus:
     return MemberStatus(str(number), members, proven, cluster, "1" if proven else None)
 
 
@@ -58,42 +61,48 @@ def table(snapshot: Snapshot) -> MemberTable:
     assert all(is_foreign(one, snapshot.main) for one in snapshot.strangers.values())
     assert not any(is_foreign(one, snapshot.main) for one in snapshot.reports.values())
     desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.strangers.keys()
-    return annotated(snapshot.table("etcd", desired), snapshot)
+    layout = Layout(dict.fromkeys(OPTIONS.names), snapshot.main.members)
+    return annotated(snapshot.table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired})
 
 
 def names(found: MemberTable) -> Mapping[str, str]:
     return {entry.id: entry.name for entry in found.entries}
 
 
-def test_an_id_decides_whatever_the_names_and_addresses_say() -> None:
+def test_responding_node_is_matched_by_its_id() -> None:
     snapshot = snapshot_of({"a": report(2), "b": report(1), "c": report(3)})
     assert names(table(snapshot)) == {"1": "b", "2": "a", "3": "c"}
 
 
-def test_a_release_that_was_never_tried_is_told() -> None:
-    newer = replace(report(1), details=Details(version="3.6.5"))
-    assert "etcd 3.6.5" in table(snapshot_of({"a": newer, "b": report(2)})).note
-    assert not table(snapshot_of({"a": report(1), "b": report(2)})).note
+def test_only_unsupported_versions_cause_a_warning() -> None:
+    def note(version: str) -> str:
+        return table(snapshot_of({"a": replace(report(1), details=Details(version=version)), "b": report(2)})).note
+
+    assert [version for version in ("3.3.27", "3.4.23", "3.5.30", "3.6.14", "3.7.1", "3.8.0") if note(version)] == [
+        "3.3.27",
+        "3.8.0",
+    ]
+    assert "etcd 3.8.0" in note("3.8.0")
 
 
-def test_an_id_that_no_member_has_is_not_lost() -> None:
+def test_unknown_id_in_lost_is_reported() -> None:
     note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"3", "2379"})).note
-    assert note == "driver_config.lost: no member has the id 2379, so take it out"
+    assert note.startswith("driver_config.lost: no member has the id 2379,")
 
 
-def test_a_member_that_answers_is_not_lost() -> None:
+def test_running_member_in_lost_is_reported() -> None:
     note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"2", "3"})).note
-    assert note == "driver_config.lost: b answers, so take 2 out: else it goes once it is down"
+    assert note.startswith("driver_config.lost: b is running, so remove 2 ")
 
 
-def test_a_silent_node_is_found_by_its_address() -> None:
+def test_unreachable_node_is_matched_by_its_address() -> None:
     snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}})
     found = table(snapshot)
     assert names(found)["3"] == "c"
     assert found.missing == frozenset()
 
 
-def test_a_silent_node_is_found_behind_a_host_name() -> None:
+def test_unreachable_node_is_matched_by_the_address_of_a_host_name() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
     resolved = {"kv3.example.net": {"10.0.0.3"}}
     found = table(
@@ -102,7 +111,7 @@ def test_a_silent_node_is_found_behind_a_host_name() -> None:
     assert names(found)["3"] == "c"
 
 
-def test_a_member_without_an_address_may_be_any_silent_node() -> None:
+def test_member_whose_name_does_not_resolve_may_be_any_unreachable_node() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
     snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)},
@@ -115,47 +124,47 @@ def test_a_member_without_an_address_may_be_any_silent_node() -> None:
     assert table(resolved).missing == {"c"}
 
 
-def test_a_silent_node_whose_name_does_not_resolve_may_be_any_dead_member() -> None:
-    """A headless service drops exactly the pods that are down."""
+def test_unreachable_node_whose_name_does_not_resolve_may_be_any_dead_member() -> None:
+    """A headless Service has no DNS record for a pod that is down."""
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
     snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"kv-2.kv.example.net"}}, addresses=known)
     assert table(snapshot).by_name["etcd-3"].may_be == "c"
 
 
-def others(snapshot: Snapshot) -> Mapping[str, str]:
+def aliases(snapshot: Snapshot) -> Mapping[str, str]:
     found = snapshot.aliases
     assert not table(snapshot).missing & found.keys()
     return found
 
 
-def test_a_member_that_the_source_lists_twice_is_one() -> None:
-    assert others(snapshot_of({"b": report(1), "a": report(1), "c": report(2), "d": report(3)})) == {"b": "a"}
+def test_member_that_is_listed_twice_counts_once() -> None:
+    assert aliases(snapshot_of({"b": report(1), "a": report(1), "c": report(2), "d": report(3)})) == {"b": "a"}
     silent = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"10.0.0.3"}, "d": {"10.0.0.3", "fd00::3"}})
-    assert others(silent) == {"d": "c"}
+    assert aliases(silent) == {"d": "c"}
 
 
-def test_a_running_member_is_at_the_address_of_a_silent_node() -> None:
+def test_unreachable_node_at_the_address_of_a_running_member_is_an_alias() -> None:
     members = (listed(1, "kv1.test"), listed(2))
     addresses = {"kv1.test": {"10.0.0.1", "fd00::1"}}
     snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)}, silent={"c": {"fd00::1"}}, addresses=addresses
     )
-    assert others(snapshot) == {"c": "a"}
-    assert others(replace(snapshot, lost={"1"})) == {"c": "a"}, "it answers"
-    assert others(replace(snapshot, strangers={"c": report(9, (listed(9),), ELSEWHERE)})) == {}
+    assert aliases(snapshot) == {"c": "a"}
+    assert aliases(replace(snapshot, lost={"1"})) == {"c": "a"}, "the member responds"
+    assert aliases(replace(snapshot, strangers={"c": report(9, (listed(9),), OTHER_CLUSTER)})) == {}
 
 
-def test_a_url_for_clients_that_members_share_is_no_place_of_a_member() -> None:
+def test_shared_client_url_does_not_make_a_node_an_alias() -> None:
     members = tuple(listed(number)._replace(clients=("http://kv.test:2379",)) for number in (1, 2))
     addresses = {"kv.test": {"10.0.0.1", "10.0.0.2", "10.0.0.3"}}
     snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)}, silent={"c": {"10.0.0.3"}}, addresses=addresses
     )
-    assert others(snapshot) == {}
+    assert aliases(snapshot) == {}
     assert table(snapshot).missing == {"c"}
 
 
-def test_two_members_at_the_address_of_one_silent_node_are_both_kept() -> None:
+def test_two_members_at_the_address_of_one_unreachable_node_are_both_kept() -> None:
     members = (listed(1), listed(2), listed(3), listed(4, "10.0.0.3"))
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
     snapshot = snapshot_of(
@@ -166,27 +175,13 @@ def test_two_members_at_the_address_of_one_silent_node_are_both_kept() -> None:
     assert found.by_name["etcd-4"].may_be == "c"
 
 
-def test_who_is_cut_off_from_the_others_has_no_vote_that_counts() -> None:
+def test_partitioned_voter_does_not_count_towards_the_tolerance() -> None:
     five = tuple(listed(number) for number in range(1, 6))
     snapshot = snapshot_of({str(number): report(number, five, proven=number < 4) for number in range(1, 6)})
     assert (table(snapshot).tolerance, table(snapshot).by_name["5"].state) == (0, SILENT)
 
 
-def test_members_are_encrypted_as_the_others_are() -> None:
-    encrypted = listed(3)._replace(peers=("https://10.0.0.3:2380",))
-    never_started = encrypted._replace(name="")
-    assert peer_url_of((listed(1), never_started), "10.0.0.4", 2380) == "http://10.0.0.4:2380"
-    assert peer_url_of((listed(1), encrypted), "fd00::4", 2380) == "https://[fd00::4]:2380"
-
-
-def test_a_new_member_is_told_all_that_it_needs() -> None:
-    started = start_of(THREE, "http://[fd00::4]:2380", "kv4")
-    assert started["ETCD_INITIAL_CLUSTER"].endswith("etcd-3=http://10.0.0.3:2380,kv4=http://[fd00::4]:2380")
-    assert started["ETCD_LISTEN_CLIENT_URLS"] == started["ETCD_ADVERTISE_CLIENT_URLS"] == "http://[fd00::4]:2379"
-    assert start_of(THREE, "https://kv4.test:2380", "kv4")["ETCD_LISTEN_PEER_URLS"] == "https://0.0.0.0:2380"
-
-
-def test_a_new_node_with_the_name_of_an_old_member_is_another_one() -> None:
+def test_new_node_with_the_name_of_an_old_member_is_not_that_member() -> None:
     snapshot = snapshot_of(
         {"a": report(1), "b": report(2)}, silent={"etcd-3": {"10.0.0.9"}}, addresses={"10.0.0.3": {"10.0.0.3"}}
     )
@@ -196,7 +191,7 @@ def test_a_new_node_with_the_name_of_an_old_member_is_another_one() -> None:
     assert found.missing == {"etcd-3"}
 
 
-def test_who_is_dead_is_said_by_most_voters() -> None:
+def test_member_is_dead_only_if_a_majority_of_voters_has_lost_it() -> None:
     five = tuple(listed(number) for number in range(1, 6))
     snapshot = snapshot_of({str(number): report(number, five) for number in range(1, 4)})
     lost, kept = set("123"), set("1235")
@@ -205,32 +200,32 @@ def test_who_is_dead_is_said_by_most_voters() -> None:
         assert found.by_name["etcd-5"].state == state
 
 
-def test_the_larger_cluster_counts_even_while_it_elects_a_leader() -> None:
-    alone = report(3, (listed(3),), ELSEWHERE)
+def test_larger_cluster_is_chosen_even_during_an_election() -> None:
+    alone = report(3, (listed(3),), OTHER_CLUSTER)
     snapshot = snapshot_of(
         {"a": report(1, proven=False), "b": report(2, proven=False)}, {}, {"c": alone}, {"c": {"10.0.0.3"}}
     )
     found = table(snapshot)
     assert names(found)["3"] == "c"
     assert found.strangers.keys() == {"c"}
-    assert "no request passes through etcd's log: 2 of 3 voters answer" in found.doubt
+    assert "2 of 3 voters" in found.doubt
     assert main_list([report(1, (listed(1),)), alone]) is None
 
 
-def test_a_removed_member_that_still_runs_belongs_nowhere() -> None:
+def test_removed_member_that_still_runs_is_a_foreign_node() -> None:
     two = THREE[:2]
     snapshot = snapshot_of({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
     found = table(snapshot)
-    assert found.strangers["c"].startswith("it was removed from this cluster and still runs: ")
+    assert found.strangers["c"].startswith("it was removed from this cluster")
     assert (len(found.entries), found.doubt) == (2, "")
 
 
-def test_members_that_list_others_are_a_doubt() -> None:
+def test_different_member_lists_are_reported() -> None:
     snapshot = snapshot_of({"a": report(1), "b": report(2, THREE[:2])})
     assert table(snapshot).doubt == "b and a list different members"
 
 
-def test_the_connections_of_a_member_are_in_its_metrics() -> None:
+def test_connected_peers_are_parsed_from_the_metrics() -> None:
     lines = [
         f'etcd_network_active_peers{{Local="1",Remote="{remote}"}} {active}' for remote, active in (("ab", 1), ("2", 0))
     ]

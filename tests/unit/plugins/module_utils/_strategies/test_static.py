@@ -68,7 +68,7 @@ def test_an_empty_list_is_complete() -> None:
         (
             [{"name": "app@a", "adress": "b"}],
             "config.nodes[0].adress",
-            "its keys: name, address, port, peer_port, state, attributes",
+            "its keys: name, address, port, peer_port, peer_address, state, attributes",
         ),
         ([{"name": "app@a", "address": " "}], "config.nodes[0].address", "' ' is not an address"),
         ([{"name": "app@a", "address": 7}], "config.nodes[0].address", "7 is not an address"),

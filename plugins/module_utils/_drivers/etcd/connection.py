@@ -1,0 +1,260 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One HTTP or HTTPS connection to an etcd member, with a deadline on each request."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import http.client
+import queue
+import select
+import socket
+import ssl
+import threading
+from typing import Any, Callable, Mapping, Optional, Sequence, TypeVar
+
+from ..._erldist.tls_session import Tls, certificate_hosts, matches_host
+from ..._model.endpoints import Endpoint
+from ..._model.errors import UnreachableError
+
+T = TypeVar("T")
+
+CONNECTION, ANSWER = "connection", "answer"
+"""The phases of a request."""
+_MAX_BYTES = 16 * 1024 * 1024
+_IDLE_TIMEOUT = 30.0
+"""Seconds without a byte after which a streamed reply counts as interrupted."""
+_HTTP2_SETTINGS = "\x04"
+"""The type of the first frame that an HTTP/2 server sends. It is the fourth byte."""
+
+
+class NotConnected(UnreachableError):
+    """No connection was made, so the request was not sent."""
+
+    phase = CONNECTION
+
+
+class ConnectionRefused(NotConnected):
+    """The host is up, and nothing listens on the port."""
+
+    refused = True
+
+
+class NoAnswer(UnreachableError):
+    """The request got no valid reply, so its outcome is unknown."""
+
+    phase = ANSWER
+
+
+class GrpcOnly(NoAnswer):
+    """The port serves only gRPC, as a client port does if etcd runs with ``--listen-client-http-urls``."""
+
+
+class Worker:
+    """A daemon thread that runs jobs in order. A new thread for each request would cost as much as the request."""
+
+    def __init__(self) -> None:
+        self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
+        threading.Thread(target=self._run, daemon=True).start()
+
+    def submit(self, job: Optional[Callable[[], None]]) -> None:
+        """Queue a job. None ends the thread."""
+        self._jobs.put(job)
+
+    def _run(self) -> None:
+        for job in iter(self._jobs.get, None):
+            job()
+
+
+class Connection:
+    """A connection that is opened on demand and kept open. It carries one request at a time, in its own thread.
+
+    :param names: the hosts, besides ``host``, for which the member's certificate may have been issued.
+    """
+
+    def __init__(self, host: str, port: int, tls: Optional[Tls], names: Sequence[str] = ()) -> None:
+        self.host = host
+        self.port = port
+        self.names = names
+        self._tls = tls
+        self._http: Optional[http.client.HTTPConnection] = None
+        self._worker: Optional[Worker] = None
+
+    async def request(
+        self, path: str, body: Optional[bytes], headers: Mapping[str, str], seconds: float
+    ) -> tuple[int, bytes]:
+        """Send a POST request, or a GET request if there is no body. Return the status and the body of the reply.
+
+        :raises UnreachableError: see :class:`NotConnected` and :class:`NoAnswer`.
+        """
+        return await self._exchange(lambda client: self._read_reply(client, path, body, headers), seconds, seconds)
+
+    async def stream(
+        self, path: str, headers: Mapping[str, str], seconds: float, take: Callable[[bytes], None]
+    ) -> None:
+        """Send a POST request, and pass each line of the reply to ``take``, in a thread."""
+
+        def read_lines(client: http.client.HTTPConnection) -> None:
+            client.request("POST", path, b"{}", headers)
+            with client.getresponse() as response:
+                while line := response.readline(_MAX_BYTES):
+                    take(line)
+
+        with contextlib.closing(self):
+            await self._exchange(read_lines, seconds, _IDLE_TIMEOUT)
+
+    def close(self) -> None:
+        """Close the connection, and wake and end its thread."""
+        client, worker, self._http, self._worker = self._http, self._worker, None, None
+        sock = client and client.sock
+        if sock:
+            with contextlib.suppress(OSError):
+                socket.socket.shutdown(sock, socket.SHUT_RDWR)  # an SSLSocket's own method would also drop its TLS
+        if client and worker:
+            worker.submit(client.close)
+            worker.submit(None)
+
+    async def _exchange(self, work: Callable[[http.client.HTTPConnection], T], seconds: float, idle: float) -> T:
+        deadline = asyncio.get_running_loop().time() + seconds
+        is_connected = bool(self._http and self._http.sock and not _is_closed(self._http.sock))
+        try:
+            if not self._http or not is_connected:
+                # A separate step, so that it is certain whether the request may have been sent.
+                client = self._open(idle)
+                await self._in_thread(lambda: self._connect(client), deadline)
+                is_connected = True
+            else:
+                client = self._http
+            return await self._in_thread(lambda: self._with_errors(work, client, idle), deadline)
+        except BaseException as error:
+            self.close()  # a late reply must not be taken for the reply to the next request
+            if isinstance(error, socket.timeout):
+                kind = NoAnswer if is_connected else NotConnected
+                raise kind(f"no reply from {self} within {seconds:g} s", silent=is_connected) from None
+            raise
+
+    def _open(self, timeout: float) -> http.client.HTTPConnection:
+        self.close()
+        if self._tls:
+            self._http = http.client.HTTPSConnection(self.host, self.port, timeout=timeout, context=self._tls.context)
+        else:
+            self._http = http.client.HTTPConnection(self.host, self.port, timeout=timeout)
+        self._http.auto_open = 0  # only _connect checks the certificate
+        self._worker = Worker()
+        return self._http
+
+    async def _in_thread(self, function: Callable[[], T], deadline: float) -> T:
+        """Run a function in the connection's thread.
+
+        :raises socket.timeout: the deadline passed first.
+        """
+        loop = asyncio.get_running_loop()
+        future: asyncio.Future[T] = loop.create_future()
+
+        def finish(setter: Callable[[Any], None], value: object) -> None:
+            if not future.done():
+                setter(value)
+
+        def job() -> None:
+            outcome: tuple[Callable[[Any], None], object]
+            try:
+                outcome = future.set_result, function()
+            except Exception as error:
+                outcome = future.set_exception, error
+            with contextlib.suppress(RuntimeError):  # the loop has been closed meanwhile
+                loop.call_soon_threadsafe(finish, *outcome)
+
+        if self._worker:
+            self._worker.submit(job)
+        timer = loop.call_at(deadline, finish, future.set_exception, socket.timeout())
+        try:
+            return await future
+        finally:
+            timer.cancel()
+
+    def _connect(self, client: http.client.HTTPConnection) -> None:
+        try:
+            client.connect()
+        except socket.timeout:
+            raise
+        except (OSError, UnicodeError) as error:
+            kind = ConnectionRefused if isinstance(error, ConnectionRefusedError) else NotConnected
+            raise kind(f"{self}: {_explain(error)}") from None
+        if self._tls and self._tls.check_hostname and isinstance(client.sock, ssl.SSLSocket):
+            valid_for, hosts = (
+                certificate_hosts(client.sock.getpeercert() or {}),
+                dict.fromkeys((self.host, *self.names)),
+            )
+            if not any(matches_host(valid_for, host) for host in hosts):
+                problem = f"it is valid for {', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)}"
+                raise NotConnected(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
+
+    def _with_errors(
+        self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
+    ) -> T:
+        """Do the work, and translate the errors of the socket and of HTTP."""
+        sock = client.sock
+        try:
+            if sock:
+                sock.settimeout(timeout)
+            return work(client)
+        except socket.timeout:
+            raise
+        except (OSError, http.client.HTTPException) as error:
+            if isinstance(error, http.client.BadStatusLine) and error.args[0][3:4] == _HTTP2_SETTINGS:
+                raise GrpcOnly(
+                    f"{self} serves only gRPC, and the driver needs etcd's JSON gateway. If etcd runs with "
+                    "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
+                ) from None
+            raise NoAnswer(f"the request to {self} failed: {_explain(_tls_alert(sock) or error)}") from None
+
+    def _read_reply(
+        self, client: http.client.HTTPConnection, path: str, body: Optional[bytes], headers: Mapping[str, str]
+    ) -> tuple[int, bytes]:
+        client.request("GET" if body is None else "POST", path, body, headers)
+        with client.getresponse() as response:
+            content = response.read(_MAX_BYTES + 1)
+            if len(content) > _MAX_BYTES:
+                raise NoAnswer(f"the reply of {self} is larger than {_MAX_BYTES >> 20} MiB")
+            if response.length:
+                raise NoAnswer(f"the request to {self} failed: the reply is truncated")
+            return response.status, content
+
+    def __str__(self) -> str:
+        return Endpoint(self.host, self.port).authority
+
+
+def _is_closed(sock: socket.socket) -> bool:
+    """Return True if the member has closed an idle connection, for example because it was restarted."""
+    poll = select.poll()
+    poll.register(sock, select.POLLIN)
+    return bool(poll.poll(0))
+
+
+def _tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
+    """Return the alert by which a member rejects the client certificate. TLS 1.3 sends it only after the handshake."""
+    if isinstance(sock, ssl.SSLSocket):
+        try:
+            sock.recv(1)
+        except ssl.SSLError as alert:
+            return alert
+        except (OSError, ValueError):
+            pass
+    return None
+
+
+def _explain(error: Exception) -> str:
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return f"its certificate is not accepted: {error.verify_message} (driver_config.tls)"
+    if isinstance(error, ssl.SSLError):
+        return f"TLS failed: {(error.reason or str(error)).lower().replace('_', ' ')} (driver_config.tls)"
+    if isinstance(error, (http.client.RemoteDisconnected, ConnectionResetError)):
+        return (
+            "it closed the connection without a reply. If it serves https, set driver_config.tls. If it runs with "
+            "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
+        )
+    if isinstance(error, http.client.HTTPException):
+        return "it does not speak HTTP"
+    return getattr(error, "strerror", None) or str(error) or type(error).__name__

@@ -1,0 +1,235 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derives the URLs and the start options of a new or moved member from those of the other members. No I/O."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
+
+from ..._model.addresses import canonical, same_text
+from ..._model.endpoints import HTTP, HTTPS, Endpoint, endpoint_in, port_of
+from ..._model.nodes import Node
+from ..common.member_lists import Member, NodePorts, host_of, hosts_in, places_in, ports_in
+from .ports import CLIENT_PORT, PEER_PORT, peer_addresses_of
+
+_SET_PEER_PORT = "give its peer address with a port in driver_config.peer_addresses, or set the node's peer_port"
+
+
+class HttpPort(NamedTuple):
+    """The ports of a member that serves gRPC and HTTP separately (``--listen-client-http-urls``)."""
+
+    http: int
+    grpc: int
+
+
+class Move(NamedTuple):
+    """The likely peer URLs of a member that has moved. ``is_certain``: they may be registered without an operator."""
+
+    urls: tuple[str, ...] = ()
+    is_certain: bool = False
+
+
+@dataclass(frozen=True)
+class Layout:
+    """How the members of a cluster are addressed.
+
+    ``members``: the member list, without the members in ``lost``. ``examples``: each listed node that responded as a
+    healthy member, with that member. ``addresses``: the addresses of each host, empty if its name does not resolve.
+    """
+
+    config: Mapping[str, Any]
+    members: Sequence[Member] = ()
+    examples: Sequence[tuple[Node, Member]] = ()
+    addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
+    http_port: Optional[HttpPort] = None
+
+    def ports(self, node: Node, queried: int) -> NodePorts:
+        """Return the ports and hosts that a node has, or would have, in the member list.
+
+        :param queried: the port on which the node is queried.
+        """
+        given = peer_addresses_of(node, self.config)
+        own_hosts = {same_text(host) for host in (host_of(node), node.name.rpartition("@")[2])}
+        listed = {port for port in (node.port, node.peer_port) if port and port != queried}
+        return NodePorts(
+            self._client_port(node),
+            (given[0].port if given else None) or self._peer_port(node),
+            frozenset((host, port) for host in own_hosts for port in listed),
+            frozenset([*(one.host for one in given), self._host(node, _peers)]),
+        )
+
+    def peer_urls(self, node: Node) -> tuple[str, ...]:
+        """Return the peer URLs with which a node is added.
+
+        :raises ValueError: they are unknown or in use. The text names the option to set.
+        """
+        given = peer_addresses_of(node, self.config)
+        if not given and self._has_peer_network():
+            example, member = next(pair for pair in self.examples if not self._is_at(pair[0], pair[1].peers))
+            raise ValueError(
+                f"its peer address is unknown, because the members' peer URLs are not at their listed addresses "
+                f"({example.name} is listed at {host_of(example)} and has {','.join(member.peers)}). Set its peer "
+                "address in driver_config.peer_addresses, or as the node's peer_address. If that peer URL is outdated, "
+                "correct it with etcdctl member update"
+            )
+        # A mix of schemes means that the cluster is migrating to https.
+        is_encrypted = any(url.startswith("https:") for one in self.members if one.started for url in one.peers)
+        port = self._peer_port(node)
+        endpoints = given or [Endpoint(self._host(node, _peers))]
+        if not port and not all(one.port for one in endpoints):
+            raise ValueError(f"its peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
+        urls = _urls(endpoints, HTTPS if is_encrypted else HTTP, port)
+        taken = self._in_use(urls, self.members)
+        if taken and (given or self._client_port(node)):
+            raise ValueError(f"its peer URL would be {taken}, but a member uses that host and port: {_SET_PEER_PORT}")
+        return urls
+
+    def move(self, node: Node, member: Member) -> Move:
+        """Return the peer URLs at which a member that its peers cannot reach probably listens now."""
+        old = next(filter(None, map(endpoint_in, member.peers)), None)
+        given, host = peer_addresses_of(node, self.config), self._host(node, _peers)
+        if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
+            return Move()
+        port = self.config["peer_port"] or node.peer_port or old.port
+        urls = _urls(given or [Endpoint(host)], old.scheme or HTTP, port)
+        if set(urls) == set(member.peers) or (not given and self._is_at(node, member.peers) and port == old.port):
+            return Move()
+        # A member publishes its client URLs at each start. A host name is never replaced by an address.
+        is_confirmed = self._is_at(node, member.clients) and not (canonical(host) and not canonical(old.host))
+        others = [one for one in self.members if one.id != member.id]
+        return Move(urls, bool(given or is_confirmed) and not self._in_use(urls, others))
+
+    def start_options(
+        self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
+    ) -> dict[str, str]:
+        """Return the environment variables with which etcd has to be started for a member that was added.
+
+        :param members: the whole member list.
+        """
+        if any(one.name == name for one in members):
+            name = f"{name}-{member.id}"  # etcd would take two entries of one name for one member
+        cluster = [f"{one.name or one.id}={url}" for one in members if one.id != member.id for url in one.peers]
+        clients = (endpoint_in(url) for one in members for url in one.clients)
+        usual = next(filter(None, clients), Endpoint("", CLIENT_PORT, HTTP))
+        peer_host = next(iter(hosts_in(member.peers)), "")
+        host = self._client_host(node, peer_host) if node else peer_host
+        client = _url(usual.scheme or HTTP, host, (node and self._client_port(node)) or usual.port)
+        options = {
+            "ETCD_NAME": name,
+            "ETCD_LISTEN_PEER_URLS": _listen_urls(member.peers),
+            "ETCD_LISTEN_CLIENT_URLS": _listen_urls([client]),
+        }
+        if self.http_port:
+            port = self.config["client_port"] or (node and node.known_port) or self.http_port.http
+            options["ETCD_LISTEN_CLIENT_HTTP_URLS"] = _listen_urls([_url(usual.scheme or HTTP, host, port)])
+        return {
+            **options,
+            "ETCD_ADVERTISE_CLIENT_URLS": client,
+            "ETCD_INITIAL_ADVERTISE_PEER_URLS": ",".join(member.peers),
+            "ETCD_INITIAL_CLUSTER": ",".join([*cluster, *(f"{name}={url}" for url in member.peers)]),
+            "ETCD_INITIAL_CLUSTER_STATE": "existing",
+        }
+
+    def _client_port(self, node: Node) -> Optional[int]:
+        """Return the port in the node's client URL, or None unless the source gives the node a port of its own."""
+        port = None if self.config["client_port"] else node.known_port
+        return port_of(port - self.http_port.http + self.http_port.grpc) if port and self.http_port else port
+
+    def _peer_port(self, node: Node) -> Optional[int]:
+        """Return the configured peer port, or the one that is as far from the client port as on all members."""
+        configured: Optional[int] = self.config["peer_port"] or node.peer_port
+        client = self._client_port(node)
+        if configured or client is None or client == CLIENT_PORT:
+            return configured or PEER_PORT
+        distances = {
+            peer - own for one in self.members for peer in ports_in(one.peers) for own in ports_in(one.clients)
+        }
+        return port_of(client + distances.pop()) if len(distances) == 1 else None
+
+    def _host(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> str:
+        """Return the host for a node's URL: its name if the members are registered by name, and else its address.
+
+        The name is shortened or completed as the members' names are, such as ``etcd-3.etcd`` in a StatefulSet.
+        """
+        name = host_name_of(node)
+        names = [(host_name_of(one), host) for one, member in self.examples for host in _names(urls_of(member))]
+        if not name or not names:
+            return host_of(node)
+        if any(listed == host for listed, host in names):
+            return name
+        for listed, host in names:
+            if listed and listed.startswith(f"{host}.") and name.endswith(listed[len(host) :]):
+                return name[: len(host) - len(listed)]
+        domains = {host[len(listed) :] for listed, host in names if listed and host.startswith(f"{listed}.")}
+        if len(domains) == 1 and "." not in name:
+            return name + domains.pop()
+        return name if "." in name else host_of(node)
+
+    def _client_host(self, node: Node, peer_host: str) -> str:
+        """Return the host for a node's client URL. It is the peer host if the members use one host for both."""
+        has_one_host = all(set(hosts_in(one.peers)) == set(hosts_in(one.clients)) for _node, one in self.examples)
+        is_derived = not peer_addresses_of(node, self.config)
+        return peer_host if has_one_host and (is_derived or self._has_peer_network()) else self._host(node, _clients)
+
+    def _has_peer_network(self) -> bool:
+        """Return True if most members have their peer URLs at other addresses than the source lists."""
+        at_node = {member.id for node, member in self.examples if self._is_at(node, member.peers)}
+        return 2 * len(at_node) < len({member.id for _node, member in self.examples})
+
+    def _is_at(self, node: Node, urls: Sequence[str]) -> bool:
+        """Return True if one of the URLs has the node's name or address."""
+        own = self._places(host_of(node)) | {self._host(node, _peers)}
+        # A name that does not resolve here is a client host too, so it is not on a separate network.
+        shared = {host for _node, one in self.examples for host in _names(one.clients) if not self.addresses.get(host)}
+        return any(own & self._places(host) or same_text(host) in shared for host in hosts_in(urls))
+
+    def _places(self, host: str) -> set[str]:
+        return {same_text(place) for place in (host, *self.addresses.get(host, ()))}
+
+    def _in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
+        """Return the first URL whose host and port one of the members uses."""
+        used = places_in(url for member in members for url in (*member.peers, *member.clients))
+        return next((url for url in urls if places_in([url]) & used), None)
+
+
+def host_name_of(node: Node) -> Optional[str]:
+    """Return the node's name as a host name, or None if it is an IP address or not a host at all."""
+    return next(iter(_names([node.name.rpartition("@")[2]])), None)
+
+
+def start_advice(member: Member, options: Mapping[str, str]) -> str:
+    """Turn the variables of :meth:`Layout.start_options` into an instruction with command line options."""
+    flags = (f"--{key[len('ETCD_') :].lower().replace('_', '-')} {value}" for key, value in options.items())
+    return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"
+
+
+def _peers(member: Member) -> Sequence[str]:
+    return member.peers
+
+
+def _clients(member: Member) -> Sequence[str]:
+    return member.clients
+
+
+def _names(urls: Iterable[str]) -> list[str]:
+    """Return the hosts of URLs that are names and not IP addresses."""
+    return [same_text(host) for host in hosts_in(urls) if not canonical(host.partition("%")[0])]
+
+
+def _url(scheme: str, host: str, port: Optional[int]) -> str:
+    return f"{scheme}://{Endpoint(host, port).authority}"
+
+
+def _urls(endpoints: Iterable[Endpoint], scheme: str, port: Optional[int]) -> tuple[str, ...]:
+    """Return the endpoints as URLs, sorted as etcd stores them. ``scheme`` and ``port`` are the defaults."""
+    return tuple(sorted({_url(one.scheme or scheme, one.host, one.port or port) for one in endpoints}))
+
+
+def _listen_urls(urls: Iterable[str]) -> str:
+    """Return the URLs on which to listen. etcd binds only to addresses, so a host name becomes all interfaces."""
+    endpoints = [one for one in map(endpoint_in, urls) if one]
+    named = {one.port for one in endpoints if not canonical(one.host)}
+    listen = (one._replace(host="0.0.0.0") if one.port in named else one for one in endpoints)  # noqa: S104
+    return ",".join(_urls(listen, HTTP, None))

@@ -1,0 +1,107 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Host names and separate networks for real etcd members. Pass ``configure`` to :func:`~tests.harness.etcd.etcds`."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import socket
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.harness.erlang.hosts import Host, Namespace
+from tests.harness.etcd import Member
+
+_CLONE_NEWNET = 0x40000000
+_MOUNT = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/nsswitch.conf && shift 2 && exec "$@"'
+
+
+class HostNames:
+    """Gives each member URLs with a host name. No name is sent to a resolver.
+
+    The members read a hosts file of their own. This process resolves only the names in ``resolvable``.
+
+    :param pattern: makes a host name of a member's name.
+    """
+
+    def __init__(self, directory: Path, monkeypatch: pytest.MonkeyPatch, pattern: str = "{}.kv.test") -> None:
+        self.resolvable: dict[str, str] = {}
+        self._pattern = pattern
+        self._hosts, self._switch = directory / "hosts", directory / "nsswitch.conf"
+        self._switch.write_text("hosts: files\n")
+        # etcd caches the file for 5 s, so the names of the newcomers have to be in it from the start.
+        self._hosts.write_text("127.0.0.1 localhost\n")
+        self._getaddrinfo = socket.getaddrinfo
+        monkeypatch.setattr(socket, "getaddrinfo", self._resolve)
+
+    def register(self, addresses: list[str]) -> list[str]:
+        """Give the addresses to the hosts of kv1, kv2 and so on, and return them."""
+        self.resolvable = {self._pattern.format(f"kv{n}"): one for n, one in enumerate(addresses, start=1)}
+        with self._hosts.open("a") as hosts:
+            hosts.writelines(f"{address} {name}\n" for name, address in self.resolvable.items())
+        return addresses
+
+    def of(self, member: Member) -> str:
+        return self._pattern.format(member.name)
+
+    def configure(self, member: Member) -> None:
+        member.options["listen-peer-urls"] = member.peer_url
+        member.options["advertise-client-urls"] = member.url.replace(member.address, self.of(member))
+        member.peer_url = member.peer_url.replace(member.address, self.of(member))
+        as_root = ["--user", "--map-root-user"] if os.geteuid() else []
+        member.prefix = ["unshare", *as_root, "--mount", "sh", "-c", _MOUNT, "sh", str(self._hosts), str(self._switch)]
+
+    def _resolve(self, host: str, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0) -> Any:  # noqa: A002
+        address = self.resolvable.get(host, host)
+        return self._getaddrinfo(address, port, family, type, proto, flags | socket.AI_NUMERICHOST)
+
+
+class Routed:
+    """Hosts in network namespaces of their own, with this thread on the router between them."""
+
+    def __init__(self, router: Namespace, hosts: list[Host]) -> None:
+        self.addresses = [host.address for host in hosts]
+        self._router = router
+        self._hosts = {host.address: host for host in hosts}
+
+    def configure(self, member: Member) -> None:
+        member.prefix = self._hosts[member.address].prefix
+
+    @contextmanager
+    def isolated(self, member: Member) -> Iterator[None]:
+        """Drop all packets between a member and the other hosts. The router still reaches all of them."""
+        others = [address for address in self.addresses if address != member.address]
+        pairs = [pair for other in others for pair in ((member.address, other), (other, member.address))]
+        self._router.ip(4, *(f"rule add from {one} to {other} blackhole" for one, other in pairs))
+        yield
+        self._router.ip(4, *(f"rule del from {one} to {other} blackhole" for one, other in pairs))
+
+
+@contextmanager
+def routed(count: int) -> Iterator[Routed]:
+    """Create ``count`` hosts. It needs root. Threads that this thread starts meanwhile are on the router too."""
+    with ExitStack() as stack:
+        router = Namespace()
+        stack.callback(router.close)
+        router.ip(4, "link set lo up")
+        router.set(ipv4__ip_forward=1)
+        hosts = []
+        for number in range(1, count + 1):
+            hosts.append(Host(router, 0, number, 4))
+            stack.callback(hosts[-1].close)
+        own, inner = (stack.enter_context(open(f"/proc/{pid}/ns/net")) for pid in ("thread-self", router.pid))
+        _enter(inner.fileno())
+        stack.callback(_enter, own.fileno())
+        yield Routed(router, hosts)
+
+
+def _enter(namespace: int) -> None:
+    """Move this thread into a network namespace. Python 3.11 has no ``os.setns``."""
+    if ctypes.CDLL(None, use_errno=True).setns(namespace, _CLONE_NEWNET):
+        raise OSError(ctypes.get_errno(), f"cannot enter a network namespace: {os.strerror(ctypes.get_errno())}")

@@ -1,0 +1,98 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each run of the etcd driver makes progress, or names the option or command that lets it."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd import changes, driver
+
+from tests.harness.etcd import etcds, hex_ids
+from tests.harness.etcd_runs import LIVE, heal, operations, refusals, start_options, warnings
+
+pytestmark = pytest.mark.long
+
+
+def test_running_learner_that_is_unlisted_makes_way_for_another_node() -> None:
+    with etcds(1) as members:
+        learner, other = members.newcomer(), members.newcomer()
+        learner.start_with(start_options(heal([*members, learner])))
+        result = heal([*members, other])
+        assert (result["verdict"], refusals(result)) == ("not_whole", {"kv2": "prune_live", "kv3": "changing"})
+        assert "policy.prune_live" in warnings(result)
+        predicted, result = heal([*members, other], check=True, policy=LIVE), heal([*members, other], policy=LIVE)
+        assert operations(predicted["steps"]) == operations(result["steps"]) == ["remove", "add_learner"]
+        assert refusals(result) == {other.name: "awaiting_start"}
+
+
+def test_dead_member_is_replaced_while_a_running_one_is_unlisted_too() -> None:
+    with etcds(3) as members:
+        staying, unlisted, dead = sorted(members, key=lambda member: not member.leads())
+        dead.kill()
+        result = heal([staying], policy={**LIVE, "max_prune": "2"})
+        assert (result["changed"], set(refusals(result).values())) == (False, {"too_few_desired"})
+        assert f"etcdctl member remove {unlisted.id}" in warnings(result)
+
+        wanted = [staying, members.newcomer(), members.newcomer()]
+        result = heal(wanted, policy=LIVE)
+        assert (result["verdict"], refusals(result)[dead.name]) == ("not_whole", "max_prune")
+        policy = {**LIVE, "max_prune": "2"}
+        result = heal(wanted, policy=policy)
+        assert operations(result["steps"]) == ["remove", "add_learner"], warnings(result)
+        for newcomer in wanted[1:]:
+            newcomer.start_with(start_options(result))
+            result = heal(wanted, policy=policy)
+        assert ([one["node"] for one in result["pruned"]], result["verdict"]) == ([unlisted.name], "whole")
+
+
+def test_wiped_member_is_reported_with_its_id_and_the_option() -> None:
+    with etcds(3) as members:
+        wiped = next(member for member in members if not member.leads())
+        advice = f"add {wiped.id} to driver_config.lost"
+        wiped.kill()
+        wiped.wipe()
+        result = heal(members)
+        assert (result["verdict"], advice in result["unreachable_nodes"][wiped.name]) == ("not_whole", True)
+        not_ready = [{**one.node, "state": "not_ready"} if one is wiped else one.node for one in members]
+        assert heal(members, config={"nodes": not_ready})["verdict"] == "not_whole"
+
+        wiped.start(new=[wiped])
+        wiped.wait_until_healthy()
+        result = heal(members)
+        assert (result["changed"], refusals(result)) == (False, {wiped.name: "other_cluster"})
+        assert advice in warnings(result)
+
+
+@pytest.mark.parametrize("is_learner", [True, False], ids=["learner", "voter"])
+def test_half_added_member_is_removed_once_its_id_is_in_lost(is_learner: bool) -> None:
+    with etcds(1 if is_learner else 2) as members:
+        members[0].wait_for_changes()
+        added = members[0].call("cluster/member/add", peerURLs=[members.newcomer().peer_url], isLearner=is_learner)
+        number = f"{int(added['member']['ID']):x}"
+        result = heal(members)
+        assert (result["changed"], list(refusals(result).values())) == (False, ["unstarted"])
+        assert f"add {number} to driver_config.lost, or run: etcdctl member remove {number}" in warnings(result)
+        result = heal(members, driver_config={"lost": [number]})
+        assert (result["verdict"], number in hex_ids(members[0])) == ("whole", False), warnings(result)
+
+
+def test_run_waits_only_once_for_a_learner_that_is_behind(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A real learner with little data is never behind for long, so its promotion is refused here."""
+    waits: list[float] = []
+
+    async def promote(members: object, step: object, learner: object, seconds: float) -> object:
+        waits.append(seconds)
+        return await changes.promote(members, step, learner, min(seconds, 0.2))
+
+    async def refuse(*_arguments: object) -> bool:
+        return False
+
+    with etcds(1) as members:
+        learner = members.newcomer()
+        learner.start_with(start_options(heal(members.made)))
+        monkeypatch.setattr(driver, "promote", promote)
+        monkeypatch.setattr(changes, "_try_promote", refuse)
+        result = heal(members.made)
+        assert (result["verdict"], "behind the leader" in warnings(result)) == ("changing", True)
+        assert [seconds for seconds in waits if seconds] == [30]
