@@ -135,7 +135,7 @@ RETURN:
         - observer: queue@10.0.0.1
           node: queue@10.0.0.3
           reason: missing
-          detail: is discovered and not in the cluster
+          detail: queue@10.0.0.1 does not list it
       prune: []
       keep: []
       refused: []

@@ -10,7 +10,7 @@ DOCUMENTATION:
     - The selfheal.cluster maintainers (@selfheal)
   description:
     - For P(selfheal.cluster.schedule#role) only. It may change in any release.
-    - Reads inventory files of P(selfheal.cluster.nodes#inventory) on the control host.
+    - Reads inventory files of P(selfheal.cluster.nodes#inventory) on the controller.
     - Fails if a file contains a secret in plain text, because anyone who can read the ConfigMap would see it. Also
       fails if a template determines which permissions a topology needs.
   options:

@@ -17,7 +17,7 @@ description:
     results of M(selfheal.cluster.membership_info) and M(selfheal.cluster.membership).
   - The role P(selfheal.cluster.report#role) calls it with the results of all topologies of a play.
   - The page loads no external resources and runs no scripts. All data in it is escaped.
-  - It runs on the control node as the user who runs Ansible, without a connection and without C(become).
+  - It runs on the controller as the user who runs Ansible, without a connection and without C(become).
 options:
   results:
     description:

@@ -45,7 +45,7 @@ def topology(nodes: list[Beam], **policy: Any) -> dict[str, Any]:
 
 @both_ways
 @pytest.mark.parametrize(
-    ("whom", "number"),
+    ("target", "number"),
     [
         pytest.param("worker", signal.SIGTERM, id="worker"),
         pytest.param("playbook", signal.SIGTERM, id="playbook"),

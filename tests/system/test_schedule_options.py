@@ -49,7 +49,7 @@ def refusals(schedule: Scheduler, cases: list[dict[str, Any]]) -> tuple[list[str
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("tried", BACKENDS)
+@pytest.mark.parametrize("backend_under_test", BACKENDS)
 def test_invalid_option_is_rejected_before_anything_is_written(tmp_path: Path, backend_under_test: str) -> None:
     other = tmp_path / "other"
     other.mkdir()

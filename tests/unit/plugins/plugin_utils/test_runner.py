@@ -28,7 +28,7 @@ from tests.harness.waiting import wait_until
 def test_queued_run_does_not_start_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
     def run(_request: Request) -> Returned:
         os.kill(os.getpid(), signal.SIGTERM)
-        wait_until(lambda: interruption._threads.is_over, 20, "the main thread to handle the signal")
+        wait_until(lambda: interruption._thread_runs.is_cancelled, 20, "the main thread to handle the signal")
         return Returned({"verdict": "whole"})
 
     monkeypatch.setattr(runner, "_MAX_THREADS", 1)
