@@ -474,7 +474,7 @@ steps:
       node: chat@10.0.0.3
       observer: chat@10.0.0.1
       state: done
-      reason: no member lists it
+      reason: chat@10.0.0.1 does not list it
       progress: ""
 refused:
   description: The actions that are needed but were not allowed, each with a reason code. The guide
@@ -541,7 +541,7 @@ events:
   sample:
     - event: joined
       node: chat@10.0.0.3
-      reason: it is in the largest island now
+      reason: the node is now in the largest island
       observer: chat@10.0.0.1
       operation: null
 busy:
@@ -549,8 +549,8 @@ busy:
     V(none).
   returned: always
   type: str
-  sample: "busy: process 4711 on control, which began at 2026-11-22 14:03 UTC, is changing this cluster, so nothing was
-    changed; the next run goes on"
+  sample: "busy: process 4711 on control (started at 2026-11-22 14:03 UTC) is changing this cluster, so nothing was
+    changed. The next run will try again"
 rounds:
   description: The number of rounds in the run.
   returned: always

@@ -342,14 +342,14 @@ changes:
       run: 4711@control
       event: left
       node: chat@10.0.0.4
-      reason: discovery does not list it
+      reason: the source does not list the member
       observer: chat@10.0.0.4
       operation: null
 changing:
   description: The run that is currently changing the cluster, or V(none).
   returned: always
   type: str
-  sample: process 4711 on control, which began at 2026-11-22 14:03 UTC
+  sample: process 4711 on control (started at 2026-11-22 14:03 UTC)
 story:
   description:
     - The explanation of O(node). It checks each condition for membership, in the order in which a joining node must
@@ -370,8 +370,8 @@ story:
       elements: dict
       sample:
         - part: cookie
-          text: "cookie rejected by chat@10.0.0.3 (10.0.0.3:41235): check driver_config.cookie or cookie_file, and the
-            cookie there"
+          text: "cookie rejected by chat@10.0.0.3 (10.0.0.3:41235): check that driver_config.cookie or cookie_file
+            matches the node's cookie"
           good: false
 plan:
   description: The actions that would reconcile the cluster, including the refused ones. For C(operation) see

@@ -90,7 +90,7 @@ msg:
   description: A message that describes the pause and the runs to which it applies.
   returned: success
   type: str
-  sample: "nothing is changed before 2026-11-22 16:03 UTC (upgrade, ann). This applies to runs on control that use the
+  sample: "no changes are made until 2026-11-22 16:03 UTC (upgrade, ann). This applies to runs on control that use the
     state directory /home/ann/.ansible/selfheal.cluster. To pause other runs, set paused_until in the topology."
 folder:
   description: The topology's subdirectory of the state directory, where the pause is stored.
@@ -101,7 +101,7 @@ paused:
   description: The end time, reason and author of the pause, or V(none) if the topology is not paused.
   returned: success
   type: str
-  sample: nothing is changed before 2026-11-22 16:03 UTC (upgrade, ann)
+  sample: no changes are made until 2026-11-22 16:03 UTC (upgrade, ann)
 """
 
 import getpass
