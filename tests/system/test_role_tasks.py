@@ -137,9 +137,9 @@ WRONG: dict[str, tuple[Any, str]] = {
     "fails": (FAILS, "list_nodes_tasks failed, so nothing was changed: the switch is locked"),
     "sets-nothing": (READ_NOTHING, "so nothing was changed: converge_views is not set"),
     "no-list": (NO_LIST, "so nothing was changed: converge_views['web1'] is not a list of names"),
-    "nobody": (
+    "none-responds": (
         NONE_RESPONDS,
-        "none of the 2 desired nodes answered, so nothing was changed: web1: it is off; web2: the tasks",
+        "none of the 2 desired nodes answered, so nothing was changed: web1: it is off; web2: the list_nodes tasks",
     ),
 }
 
