@@ -16,7 +16,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
-from ..plugin_utils._report.reading import TopologyReading, reading
+from ..plugin_utils._report.reading import TopologyResult, reading
 from ..plugin_utils._report.words import status_of
 from ..plugin_utils._report.writing import FILES_SPEC, write_files
 
@@ -45,5 +45,5 @@ class ActionModule(ActionBase):
         }
 
 
-def _readings(results: Mapping[str, Any], failures: Mapping[str, Any]) -> list[TopologyReading]:
+def _readings(results: Mapping[str, Any], failures: Mapping[str, Any]) -> list[TopologyResult]:
     return [reading(str(name), result, str(failures.get(name) or "")) for name, result in results.items()]

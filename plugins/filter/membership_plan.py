@@ -21,7 +21,7 @@ from ..module_utils._model.policy import Policy
 from ..module_utils._planner.plan import plan
 from ..module_utils._results.discovery_data import discovery_of
 from ..module_utils._rules.declared import DeclaredFacts, rules_of
-from ..plugin_utils._inventory.source_options import PluginError, checked
+from ..plugin_utils._inventory.source_options import PluginError, validate_options
 
 _FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(DeclaredFacts)}
 
@@ -47,7 +47,7 @@ def membership_plan(
         # The strategy is unknown here. Only DNS strategies return ``answers``, and most of them may omit live nodes.
         may_omit_live_nodes = bool(discovery.answers)
         checked_policy = policy_of(
-            checked(topology, POLICY_SPEC, _mapping("policy", policy)), config, may_omit_live_nodes
+            validate_options(topology, POLICY_SPEC, _mapping("policy", policy)), config, may_omit_live_nodes
         )
         # The caller's nodes may have names of any form, such as URLs.
         if not any("/" in name for name in discovery.names):
@@ -64,7 +64,7 @@ def membership_plan(
                     _mapping("unreachable", unreachable),
                 ),
                 checked_policy,
-                rules_of(DeclaredFacts(**checked(topology, _FACTS_SPEC, _mapping("facts", facts)))),
+                rules_of(DeclaredFacts(**validate_options(topology, _FACTS_SPEC, _mapping("facts", facts)))),
                 _earlier_discoveries(discovery, checked_policy, confirmed),
             )
         )

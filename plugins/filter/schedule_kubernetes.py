@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
-from ..plugin_utils._inventory.source_options import PluginError, plain
+from ..plugin_utils._inventory.source_options import PluginError, without_tags
 from ..plugin_utils._schedule.kubernetes_objects import check_roles, checksum_of, cron_of, roles_of, topologies_of
 
 
@@ -26,14 +26,16 @@ def schedule_kubernetes(
 ) -> dict[str, Any]:
     """Return the cron expression, file contents, RBAC rules and checksum of a schedule. See schedule_kubernetes.yml."""
     try:
-        files = {os.path.basename(path): _read(path) for path in plain(paths)}
+        files = {os.path.basename(path): _read(path) for path in without_tags(paths)}
         topologies = topologies_of(files)
         return {
             "cron": None if loop else cron_of(interval),
             "files": files,
             "topologies": sum(len(found) for found in topologies.values()),
-            "roles": roles_of(topologies, namespace, loop, watch) if roles is None else check_roles(plain(roles)),
-            "checksum": checksum_of(files, plain(secrets or {}), f"{namespace}/{name}"),
+            "roles": roles_of(topologies, namespace, loop, watch)
+            if roles is None
+            else check_roles(without_tags(roles)),
+            "checksum": checksum_of(files, without_tags(secrets or {}), f"{namespace}/{name}"),
         }
     except (OSError, PluginError) as error:
         problem = str(error)

@@ -13,7 +13,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ._io.secrets import MASK, mask
 from ._model.endpoints import has_credentials, with_whole_passwords
 from ._model.errors import ClusterError, FailedWithResult, MissingLibraryError
-from ._model.results import Returned
+from ._model.results import ModuleResult
 from ._model.suggestions import unknown_options
 from ._private_api import verbosity_of
 from ._reconcile.debug_log import capture
@@ -51,13 +51,13 @@ class Command(NamedTuple):
     """A module's argument spec and the function that implements it. An action plugin can also run a command."""
 
     spec: Mapping[str, Any]
-    run: Callable[[Request], Returned]
+    run: Callable[[Request], ModuleResult]
 
 
 class CommandResult(NamedTuple):
     """The unmasked result of a command. ``problem`` is the error message if the command failed."""
 
-    returned: Returned
+    returned: ModuleResult
     problem: Optional[str] = None
     traceback: Optional[str] = None
 
@@ -69,22 +69,22 @@ def execute(command: Command, request: Request) -> CommandResult:
     with capture(request.topology, request.masked) as captured:
         result = _result_of(command, request)
     values, warnings = result.returned
-    return result._replace(returned=Returned({**values, "debug_log": captured.lines()}, warnings))
+    return result._replace(returned=ModuleResult({**values, "debug_log": captured.lines()}, warnings))
 
 
 def _result_of(command: Command, request: Request) -> CommandResult:
     try:
         return CommandResult(command.run(request))
     except FailedWithResult as error:
-        return CommandResult(Returned(error.result, error.warnings), str(error))
+        return CommandResult(ModuleResult(error.result, error.warnings), str(error))
     except MissingLibraryError as error:
-        return CommandResult(Returned({}), str(error), error.traceback)
+        return CommandResult(ModuleResult({}), str(error), error.traceback)
     except ClusterError as error:
-        return CommandResult(Returned({}), str(error))
+        return CommandResult(ModuleResult({}), str(error))
     except KeyboardInterrupt:
-        return CommandResult(Returned({}), "interrupted before it finished")
+        return CommandResult(ModuleResult({}), "interrupted before it finished")
     except Exception as error:  # a traceback could show a secret, and does not help users
-        return CommandResult(Returned({}), f"unexpected {type(error).__name__}: {error}")
+        return CommandResult(ModuleResult({}), f"unexpected {type(error).__name__}: {error}")
 
 
 def hints_for(spec: Mapping[str, Any], given: Mapping[str, Any]) -> str:

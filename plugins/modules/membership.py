@@ -564,23 +564,23 @@ from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import topology_of
 from ..module_utils._config.values import duration_of
 from ..module_utils._model.errors import RoundError
-from ..module_utils._model.results import Returned
+from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, Request, run
 from ..module_utils._reconcile.loop import keep_whole
-from ..module_utils._reconcile.pace import pace_of
-from ..module_utils._reconcile.runs import converge, failing_on
+from ..module_utils._reconcile.pace import loop_timing_of
+from ..module_utils._reconcile.runs import converge, run_with_fail_on
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.topology_state import open_state
 
 
-def run_module(request: Request) -> Returned:
-    return failing_on(request.params["fail_on"], lambda: _run(request))
+def run_module(request: Request) -> ModuleResult:
+    return run_with_fail_on(request.params["fail_on"], lambda: _run(request))
 
 
-def _run(request: Request) -> Returned:
+def _run(request: Request) -> ModuleResult:
     params = request.params
     topology = topology_of(params)
-    pace = pace_of(topology.source, params)
+    pace = loop_timing_of(topology.source, params)
     topology = replace(topology, warnings=topology.warnings + pace.warnings)
     state = open_state(topology, params["memory"], duration_of("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:

@@ -389,20 +389,20 @@ plan:
 
 from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import topology_of
-from ..module_utils._model.results import Returned
+from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, Request, run
-from ..module_utils._reconcile.runs import failing_on, inspect
+from ..module_utils._reconcile.runs import inspect, run_with_fail_on
 from ..module_utils._state.topology_state import open_state
 
 
-def run_module(request: Request) -> Returned:
+def run_module(request: Request) -> ModuleResult:
     params = request.params
 
-    def inspect_topology() -> Returned:
+    def inspect_topology() -> ModuleResult:
         topology = topology_of(params)
         return inspect(topology, params["full"], open_state(topology, params["memory"]), params["node"])
 
-    return failing_on(params["fail_on"], inspect_topology)
+    return run_with_fail_on(params["fail_on"], inspect_topology)
 
 
 COMMAND = Command(

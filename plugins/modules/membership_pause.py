@@ -113,7 +113,7 @@ from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ..module_utils._config.topology import topology_of
 from ..module_utils._config.values import duration_of
 from ..module_utils._model.errors import OptionError
-from ..module_utils._model.results import Returned
+from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, Request, run
 from ..module_utils._state.schema import Pause
 from ..module_utils._state.topology_state import open_state
@@ -122,7 +122,7 @@ _MAX_PAUSE_SECONDS = 999_999_999 * 86400
 """The state file cannot hold a later time."""
 
 
-def run_module(request: Request) -> Returned:
+def run_module(request: Request) -> ModuleResult:
     params = request.params
     state = open_state(topology_of(params), params["memory"])
     if not state.folder:
@@ -143,7 +143,7 @@ def run_module(request: Request) -> Returned:
         f"{paused or 'The topology is not paused'}. This applies to runs on {socket.gethostname()} that use the state "
         f"directory {os.path.dirname(state.folder)}. To pause other runs, set paused_until in the topology."
     )
-    return Returned({"changed": changed, "folder": state.folder, "paused": paused, "msg": text}, state.problems)
+    return ModuleResult({"changed": changed, "folder": state.folder, "paused": paused, "msg": text}, state.problems)
 
 
 def _current_user() -> str:

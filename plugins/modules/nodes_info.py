@@ -185,14 +185,14 @@ from ..module_utils._config.argument_spec import DISCOVERY_SPEC
 from ..module_utils._config.topology import source_of
 from ..module_utils._model.errors import FailedWithResult
 from ..module_utils._model.nodes import FAILED, PARTIAL
-from ..module_utils._model.results import Returned
+from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, Request, run
 from ..module_utils._reconcile.debug_log import log_discovery, log_duration
 from ..module_utils._results.discovery_data import listing_of
 from ..module_utils._strategies.registry import discover
 
 
-def run_module(request: Request) -> Returned:
+def run_module(request: Request) -> ModuleResult:
     source = source_of(request.params)
     with log_duration("discover"):
         discovery = discover(source, request.params["attempt"])
@@ -205,7 +205,7 @@ def run_module(request: Request) -> Returned:
     if result["status"] == PARTIAL:
         warnings.insert(0, f"the discovery is partial: {reasons}")
     texts = [f"topology {source.topology!r}: {warning}" for warning in warnings]
-    return Returned({"changed": False, **result}, texts)
+    return ModuleResult({"changed": False, **result}, texts)
 
 
 COMMAND = Command({**DISCOVERY_SPEC, "attempt": {"type": "int", "default": 0}}, run_module)

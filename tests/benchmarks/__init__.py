@@ -27,7 +27,7 @@ def _status(process: int | str, field: str) -> int:
     return next(int(line.split()[1]) for line in lines if line.startswith(field))
 
 
-def wait_calm(timeout: float = 300) -> None:
+def wait_until_idle(timeout: float = 300) -> None:
     """Wait until the machine is idle. A mesh keeps synchronising after its last link is up.
 
     :raises AssertionError: the machine stayed busy, so nothing can be measured.

@@ -95,7 +95,7 @@ def powers(findings: Sequence[Finding]) -> list[float]:
     return [(y - before) / (x - smaller) for (smaller, before), (x, y) in zip(points, points[1:])]
 
 
-def in_turn(rivals: Mapping[str, Callable[[], object]], runs: int) -> dict[str, list[float]]:
+def time_alternately(rivals: Mapping[str, Callable[[], object]], runs: int) -> dict[str, list[float]]:
     """Time each contestant ``runs`` times. They alternate, so that drift in the machine's speed affects all alike.
 
     The first round warms up and does not count.

@@ -66,7 +66,7 @@ def _main() -> None:
     from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
     from ansible_collections.selfheal.cluster.plugins.module_utils._results import record
 
-    from tests.harness.erlang.clusters import outcome
+    from tests.harness.erlang.clusters import run_once
 
     request = json.loads(sys.stdin.readline())
     if request["kill"]:
@@ -75,7 +75,7 @@ def _main() -> None:
     print("ready", flush=True)
     sys.stdin.readline()
     began = time.monotonic()
-    result = outcome(topology)
+    result = run_once(topology)
     json.dump((began, time.monotonic(), result), sys.stdout)
 
 

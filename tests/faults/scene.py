@@ -13,9 +13,9 @@ from typing import Any
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, join, wait_whole
-from tests.harness.erlang.clusters import forget, lost, outcome
+from tests.harness.erlang.clusters import clear_link_events, lost_links, run_once
 
-ROUNDS = 3
+RUNS_PER_FAULT = 3
 """The number of runs for which each fault lasts."""
 
 
@@ -42,7 +42,7 @@ class Row:
 
 
 @dataclass
-class Scene:
+class FaultSetup:
     """A set of running nodes with the options of their ``topology``. ``memory`` is the state directory of the runs."""
 
     nodes: list[Beam]
@@ -57,12 +57,14 @@ class Scene:
 
         :param inspects: run ``membership_info`` instead.
         """
-        result = outcome(topology_of({**self.topology, **options}), inspects=inspects, memory=self.memory)
+        result = run_once(topology_of({**self.topology, **options}), inspects=inspects, memory=self.memory)
         self.results.append(result)
         return result
 
     @contextmanager
-    def fault(self, name: str, *, broken: Sequence[Beam] = (), rounds: int = ROUNDS, **options: Any) -> Iterator[Scene]:
+    def fault(
+        self, name: str, *, broken: Sequence[Beam] = (), rounds: int = RUNS_PER_FAULT, **options: Any
+    ) -> Iterator[FaultSetup]:
         """Inject a fault in the body of the ``with``, then make ``rounds`` runs and add a row to the table.
 
         :param broken: the nodes that the fault affects directly, or that should be pruned.
@@ -70,7 +72,7 @@ class Scene:
         healthy = [node for node in self.nodes if node not in broken]
         healthy_names = {node.name for node in healthy}
         before = sum(len(node.peers() & healthy_names) for node in healthy)
-        forget(healthy)
+        clear_link_events(healthy)
         self.results.clear()
         yield self
         for _round in range(rounds):
@@ -79,7 +81,7 @@ class Scene:
 
     def report(self, name: str, healthy: Sequence[Beam], broken: Sequence[Beam], before: int) -> None:
         """Add a row to the table, and assert that no healthy node lost a healthy peer."""
-        dropped = lost(healthy, but=broken)
+        dropped = lost_links(healthy, but=broken)
         row = Row(
             self.group,
             name,
@@ -87,12 +89,12 @@ class Scene:
             sum(len(downs) for downs in dropped.values()),
             len({action["node"] for result in self.results for action in result["pruned"]}),
             list(dict.fromkeys(result["status"] for result in self.results)) or ["none"],
-            message_of(self.results),
+            last_message(self.results),
         )
         self.rows.append(row)
         assert row.dropped == 0, dropped
 
-    def heals(self, nodes: Sequence[Beam] | None = None) -> None:
+    def assert_heals(self, nodes: Sequence[Beam] | None = None) -> None:
         """Assert that one run makes the mesh whole, and that the next run changes nothing."""
         self.run()
         wait_whole(nodes or self.nodes)
@@ -100,7 +102,7 @@ class Scene:
         assert (result["changed"], result["converged"]) == (False, True), result
 
 
-def message_of(results: Sequence[dict[str, Any]]) -> str:
+def last_message(results: Sequence[dict[str, Any]]) -> str:
     """Return the first message of the last run that has any."""
     for result in reversed(results):
         texts = [*result["reasons"], *result["warnings"], result.get("msg", "")]
@@ -110,11 +112,11 @@ def message_of(results: Sequence[dict[str, Any]]) -> str:
 
 
 @contextmanager
-def scene(rows: list[Row], group: str, strategy: str) -> Iterator[Scene]:
+def five_node_mesh(rows: list[Row], group: str, strategy: str) -> Iterator[FaultSetup]:
     """Start five nodes in a full mesh. The caller sets the topology's ``config``, which depends on their addresses."""
     with beams(5) as nodes:
         join(nodes)
-        yield Scene(nodes, options(nodes, strategy), rows, group)
+        yield FaultSetup(nodes, options(nodes, strategy), rows, group)
 
 
 def options(nodes: Sequence[Beam], strategy: str) -> dict[str, Any]:

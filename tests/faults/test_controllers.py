@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from tests.faults.controller import Controller
-from tests.faults.scene import Row, Scene
+from tests.faults.scene import FaultSetup, Row
 from tests.faults.test_members import members, want
 from tests.harness.erlang.beam import is_whole, wait_whole
 
@@ -31,7 +31,7 @@ def test_two_concurrent_controllers_drop_no_healthy_link(rows: list[Row]) -> Non
                 assert six.run()["changed"] is False
 
 
-def run_two_controllers(scene: Scene) -> None:
+def run_two_controllers(scene: FaultSetup) -> None:
     controllers = [Controller(scene.topology) for _number in range(2)]
     try:
         for controller in controllers:

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 import dns.message
 import pytest
 
-from tests.faults.scene import ROUNDS, Row, Scene, scene
+from tests.faults.scene import RUNS_PER_FAULT, FaultSetup, Row, five_node_mesh
 from tests.harness.dns.faults import (
     Fault,
     FaultyNameserver,
@@ -33,7 +33,7 @@ QUERY = "app.example.test"
 class DnsScene:
     """A mesh with a real nameserver, ``zone``, that lists all its nodes. Runs query only ``zone`` by default."""
 
-    def __init__(self, scene_: Scene, zone: Nameserver) -> None:
+    def __init__(self, scene_: FaultSetup, zone: Nameserver) -> None:
         self.scene = scene_
         self.zone = zone
         self.reset()
@@ -57,7 +57,7 @@ class DnsScene:
 
 @pytest.fixture(scope="module")
 def mesh(rows: list[Row]) -> Iterator[DnsScene]:
-    with scene(rows, "DNS", "dns") as scene_, nameserver() as zone:
+    with five_node_mesh(rows, "DNS", "dns") as scene_, nameserver() as zone:
         # Without the absent_for delay, only the other safeguards can prevent a wrong prune.
         scene_.topology["policy"]["absent_for"] = 0
         yield DnsScene(scene_, zone)
@@ -66,10 +66,10 @@ def mesh(rows: list[Row]) -> Iterator[DnsScene]:
 @pytest.fixture
 def five(mesh: DnsScene) -> Iterator[DnsScene]:
     mesh.reset()
-    mesh.scene.heals()
+    mesh.scene.assert_heals()
     yield mesh
     mesh.reset()
-    mesh.scene.heals()
+    mesh.scene.assert_heals()
 
 
 def assert_failed(five: DnsScene, pattern: str) -> None:
@@ -83,7 +83,7 @@ def assert_queried(nameserver_: FaultyNameserver, *transports: str) -> None:
     """Assert that the nameserver was queried at least once per run over each transport."""
     for transport in transports:
         queried = [name for over, name, _rdtype in nameserver_.queries if over == transport]
-        assert queried.count(f"{QUERY}.") >= ROUNDS, nameserver_.queries
+        assert queried.count(f"{QUERY}.") >= RUNS_PER_FAULT, nameserver_.queries
 
 
 def test_nxdomain_fails_the_discovery(five: DnsScene) -> None:

@@ -16,10 +16,10 @@ from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 
-from tests.faults.scene import ROUNDS, Row, message_of
-from tests.harness.erlang.clusters import outcome
+from tests.faults.scene import RUNS_PER_FAULT, Row, last_message
+from tests.harness.erlang.clusters import run_once
 from tests.harness.etcd import Member, Members, etcds, hex_ids
-from tests.harness.full_disk import full_at_intent
+from tests.harness.full_disk import disk_full_at_intent
 
 LIVE = {"absent_for": 0, "confirmation_interval": 0.1, "prune_live": True, "drain": True}
 
@@ -71,7 +71,7 @@ def _takes(member: Member, key: str) -> bool:
         return False
 
 
-class Scene:
+class FaultSetup:
     def __init__(self, members: Members, writer: Writer, rows: list[Row], memory: str) -> None:
         self.members = members
         self.writer = writer
@@ -89,7 +89,7 @@ class Scene:
             "policy": LIVE,
             **options,
         }
-        result = outcome(topology_of(topology), inspects=False, memory=self._memory)
+        result = run_once(topology_of(topology), inspects=False, memory=self._memory)
         self.results.append(result)
         return result
 
@@ -103,7 +103,7 @@ class Scene:
         gone = set(before) - set(hex_ids(healthy))
         wrong = gone - set(may_go)
         statuses = list(dict.fromkeys(result["status"] for result in self.results))
-        row = Row("etcd", fault, len(before), len(wrong), len(gone), statuses, message_of(self.results))
+        row = Row("etcd", fault, len(before), len(wrong), len(gone), statuses, last_message(self.results))
         self._rows.append(row)
         assert not wrong
         assert (self.writer.refused, self.writer.lost(healthy)) == (0, [])
@@ -111,18 +111,18 @@ class Scene:
 
 
 @contextmanager
-def scene(rows: list[Row], memory: Any, count: int = 3) -> Iterator[Scene]:
+def scene(rows: list[Row], memory: Any, count: int = 3) -> Iterator[FaultSetup]:
     with etcds(count) as members:
         members[0].wait_for_changes()
         with Writer(members) as writer:
-            yield Scene(members, writer, rows, str(memory))
+            yield FaultSetup(members, writer, rows, str(memory))
 
 
 def test_a_source_that_fails(rows: list[Row], tmp_path: Any) -> None:
     config = {"query": "kv.test", "nameservers": ["127.0.0.1"], "port": 1, "timeout": 1}
     with scene(rows, tmp_path) as told:
         before = hex_ids(told.members[0])
-        for _round in range(ROUNDS):
+        for _round in range(RUNS_PER_FAULT):
             told.run([], strategy="dns", config=config)
         told.tell("the source of etcd's members fails", before)
 
@@ -131,7 +131,7 @@ def test_an_empty_source(rows: list[Row], tmp_path: Any) -> None:
     with scene(rows, tmp_path) as told:
         before = hex_ids(told.members[0])
         told.run(told.members)
-        for _round in range(ROUNDS):
+        for _round in range(RUNS_PER_FAULT):
             told.run([])
         told.tell("an empty source of etcd's members", before)
 
@@ -139,7 +139,7 @@ def test_an_empty_source(rows: list[Row], tmp_path: Any) -> None:
 def test_a_source_that_lists_one_of_three(rows: list[Row], tmp_path: Any) -> None:
     with scene(rows, tmp_path) as told:
         before = hex_ids(told.members[0])
-        for _round in range(ROUNDS):
+        for _round in range(RUNS_PER_FAULT):
             told.run(told.members[:1], policy={**LIVE, "max_prune": "100%"})
         told.tell("1 of etcd's 3 members listed, any number may go", before)
 
@@ -150,7 +150,7 @@ def test_a_follower_that_is_frozen_and_listed(rows: list[Row], tmp_path: Any) ->
         frozen = next(member for member in told.members if not member.leads())
         told.writer.members.remove(frozen)
         frozen.freeze()
-        for _round in range(ROUNDS):
+        for _round in range(RUNS_PER_FAULT):
             told.run(told.members)
         frozen.thaw()
         told.tell("a member of etcd is frozen", before)
@@ -165,7 +165,7 @@ def test_a_live_one_off_the_list_while_another_is_dead(rows: list[Row], tmp_path
         for member in (dead, off):
             told.writer.members.remove(member)
         dead.kill()
-        for _round in range(ROUNDS):
+        for _round in range(RUNS_PER_FAULT):
             told.run([member for member in told.members if member is not off])
         told.tell("1 of etcd's 5 members off the list, another one dead", before, [going])
 
@@ -176,7 +176,7 @@ def test_a_removal_whose_intent_cannot_be_stored(rows: list[Row], tmp_path: Any)
         off = next(member for member in told.members if not member.leads())
         staying = [member for member in told.members if member is not off]
         told.writer.members.remove(off)
-        with full_at_intent():
+        with disk_full_at_intent():
             result = told.run(staying)
         assert [refused["reason"] for refused in result["refused"]] == ["no_memory"]
         assert any("cannot be recorded" in text and "No space left" in text for text in result["warnings"])

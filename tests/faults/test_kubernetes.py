@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
-from tests.faults.scene import ROUNDS, Row, Scene, scene
+from tests.faults.scene import RUNS_PER_FAULT, FaultSetup, Row, five_node_mesh
 from tests.harness.erlang.beam import BASENAME, Beam
 from tests.harness.kubernetes import objects
 from tests.harness.kubernetes.double import KubeDouble, kube_api
@@ -26,7 +26,7 @@ LABELS = {"app": "chat"}
 class KubeScene:
     """A mesh with an API double that lists each node as a pod, in one EndpointSlice and in one Endpoints object."""
 
-    def __init__(self, scene_: Scene, api: KubeDouble) -> None:
+    def __init__(self, scene_: FaultSetup, api: KubeDouble) -> None:
         self.scene = scene_
         self.api = api
         numbers = range(len(self.nodes))
@@ -61,13 +61,13 @@ class KubeScene:
 
     @contextmanager
     def fault(self, name: str, **options: Any) -> Iterator[None]:
-        """Like :meth:`Scene.fault`, and also assert that each run requested the configured resource."""
+        """Like :meth:`FaultSetup.fault`, and also assert that each run requested the configured resource."""
         before = len(self.api.requests)
         with self.scene.fault(name, **options):
             yield
         lookup = self.scene.topology["config"]["lookup"].replace("_", "")
         requested = [request.path.rpartition("/")[2] for request in self.api.requests[before:]]
-        assert requested.count(lookup) >= ROUNDS, requested
+        assert requested.count(lookup) >= RUNS_PER_FAULT, requested
 
     def states(self) -> dict[str, str]:
         """Return each node's state as the source reports it now."""
@@ -89,17 +89,17 @@ class KubeScene:
 
 
 @pytest.fixture(scope="module")
-def mesh(rows: list[Row]) -> Iterator[Scene]:
-    with scene(rows, "Kubernetes", "kubernetes") as scene_:
+def mesh(rows: list[Row]) -> Iterator[FaultSetup]:
+    with five_node_mesh(rows, "Kubernetes", "kubernetes") as scene_:
         yield scene_
 
 
 @pytest.fixture
-def five(mesh: Scene) -> Iterator[KubeScene]:
+def five(mesh: FaultSetup) -> Iterator[KubeScene]:
     with kube_api() as api:
         yield KubeScene(mesh, api)
     with kube_api() as api:
-        KubeScene(mesh, api).scene.heals()
+        KubeScene(mesh, api).scene.assert_heals()
 
 
 def use_small_pages(five: KubeScene) -> None:
@@ -145,7 +145,7 @@ def test_api_fault_fails_the_discovery(five: KubeScene, name: str) -> None:
     with five.fault(name):
         inject(five)
     five.assert_failed(pattern)
-    assert len(five.api.faulted) >= ROUNDS
+    assert len(five.api.faulted) >= RUNS_PER_FAULT
 
 
 def test_deleted_service_fails_the_discovery(five: KubeScene) -> None:
@@ -171,7 +171,7 @@ def test_list_restarts_after_one_expired_continue_token(five: KubeScene) -> None
 def test_empty_list_drops_no_link(five: KubeScene) -> None:
     with five.fault("200 with no items"):
         five.use_lookup("pods", selector="app=chat,tier=none")
-    assert [result["desired"] for result in five.scene.results] == [[]] * ROUNDS
+    assert [result["desired"] for result in five.scene.results] == [[]] * RUNS_PER_FAULT
 
 
 def test_endpoints_over_capacity_make_the_discovery_partial(five: KubeScene) -> None:

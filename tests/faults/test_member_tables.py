@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from tests.faults.scene import Row, Scene, options
+from tests.faults.scene import FaultSetup, Row, options
 from tests.harness.erlang.beam import COOKIE, beam, join
 from tests.harness.erlang.ejabberd import BASENAME, Ejabberd, ejabberds, partition
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits
@@ -25,13 +25,13 @@ def two() -> Iterator[list[Rabbit]]:
         yield nodes
 
 
-def scene(rows: list[Row], nodes: list[Rabbit]) -> Scene:
-    found = Scene(list(nodes), options(nodes, "static"), rows, "RabbitMQ")
+def scene(rows: list[Row], nodes: list[Rabbit]) -> FaultSetup:
+    found = FaultSetup(list(nodes), options(nodes, "static"), rows, "RabbitMQ")
     found.topology["config"] = {"nodes": [node.name for node in nodes]}
     return found
 
 
-def was_left_alone(told: Scene, nodes: list[Rabbit], reason: str = "other_membership") -> None:
+def was_left_alone(told: FaultSetup, nodes: list[Rabbit], reason: str = "other_membership") -> None:
     assert {refused["reason"] for refused in told.results[-1]["refused"]} == {reason}
     assert not any(result["changed"] or result["converged"] for result in told.results)
     assert [node.partitions() for node in nodes] == [frozenset(), frozenset()]
@@ -80,7 +80,7 @@ def runs(rows: list[Row], apart: list[Ejabberd], name: str, reason: str, driver:
     assert all(node.running() == {node.name} for node in apart)
     *staying, stray = apart
     beams = [node.beam for node in apart]
-    scene = Scene(beams, options(beams, "static"), rows, "members")
+    scene = FaultSetup(beams, options(beams, "static"), rows, "members")
     scene.topology["config"] = {"nodes": [node.name for node in staying]}
     scene.topology["driver"] = driver
     scene.topology["policy"] |= {"scope": [f"{BASENAME}@*"]}

@@ -13,30 +13,30 @@ import dns.message
 import pytest
 from ansible.module_utils.common.validation import check_type_list
 
-from tests.faults.scene import Row, Scene, options
+from tests.faults.scene import FaultSetup, Row, options
 from tests.harness.dns.faults import FaultyNameserver, faulty_nameserver, records
 from tests.harness.erlang.beam import BASENAME, Beam, beam, beams, is_whole, join, wait_whole
 from tests.harness.loopback import loopback_addresses
 
 
 @contextmanager
-def members(rows: list[Row], *islands: int) -> Iterator[Scene]:
+def members(rows: list[Row], *islands: int) -> Iterator[FaultSetup]:
     """Start one mesh of each given size, with a topology that lists all nodes."""
     with beams(sum(islands)) as nodes:
         rest = list(nodes)
         for size in islands:
             join(rest[:size])
             rest = rest[size:]
-        scene = Scene(nodes, options(nodes, "static"), rows, "members")
+        scene = FaultSetup(nodes, options(nodes, "static"), rows, "members")
         want(scene, [node.name for node in nodes])
         yield scene
 
 
-def want(scene: Scene, nodes: Sequence[str | dict[str, str]]) -> None:
+def want(scene: FaultSetup, nodes: Sequence[str | dict[str, str]]) -> None:
     scene.topology["config"] = {"nodes": list(nodes)}
 
 
-def assert_unreachable(scene: Scene, *names: str) -> None:
+def assert_unreachable(scene: FaultSetup, *names: str) -> None:
     """Assert that exactly these nodes were unreachable in every run."""
     for result in scene.results:
         assert sorted(result["unreachable_nodes"]) == sorted(names), result["unreachable_nodes"]
@@ -117,7 +117,7 @@ class EventDuringConfirmation:
     :param event: returns True on success. ``happened`` is True if it succeeded during the first run.
     """
 
-    def __init__(self, scene: Scene, desired: Sequence[Beam], event: Callable[[], bool]) -> None:
+    def __init__(self, scene: FaultSetup, desired: Sequence[Beam], event: Callable[[], bool]) -> None:
         self.happened = False
         self._scene = scene
         self._answer = records({"A": [node.address for node in desired]})
@@ -133,7 +133,7 @@ class EventDuringConfirmation:
         return self._answer(query, transport)
 
 
-def use_nameserver(scene: Scene, nameserver: FaultyNameserver) -> None:
+def use_nameserver(scene: FaultSetup, nameserver: FaultyNameserver) -> None:
     scene.topology["config"] = {"query": "app.example.test", "node_basename": BASENAME, "types": ["A"], "timeout": 20}
     scene.topology["config"].update(nameserver.config)
 

@@ -9,13 +9,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.faults.scene import Row, Scene
+from tests.faults.scene import FaultSetup, Row
 from tests.faults.test_members import members, want
 from tests.harness.erlang.beam import is_whole
 
 
 @contextmanager
-def five_with_state(rows: list[Row], folder: Path) -> Iterator[Scene]:
+def five_with_state(rows: list[Row], folder: Path) -> Iterator[FaultSetup]:
     with members(rows, 5) as five:
         five.group = "memory"
         five.memory = str(folder / "memory")

@@ -16,12 +16,12 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 
-from tests.faults.scene import ROUNDS, Row, message_of
+from tests.faults.scene import RUNS_PER_FAULT, Row, last_message
 from tests.harness.amqp import Publisher, client
 from tests.harness.erlang.beam import COOKIE
-from tests.harness.erlang.clusters import outcome
+from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits
-from tests.harness.full_disk import full_at_intent
+from tests.harness.full_disk import disk_full_at_intent
 
 ANY = {
     "absent_for": 0,
@@ -35,7 +35,7 @@ ANY = {
 """All that a policy can allow."""
 
 
-class Scene:
+class FaultSetup:
     def __init__(self, nodes: Sequence[Rabbit], rows: list[Row], memory: Path) -> None:
         self.nodes = nodes
         self._rows = rows
@@ -44,12 +44,12 @@ class Scene:
     def tell(self, fault: str, wanted: Sequence[Rabbit], **options: Any) -> list[dict[str, Any]]:
         """Some rounds while the fault is there, and a row of the table: no member, queue or message is lost."""
         publisher = Publisher(self.nodes[0].address, "orders")
-        results = [self._run(wanted, **options) for _round in range(ROUNDS)]
+        results = [self._run(wanted, **options) for _round in range(RUNS_PER_FAULT)]
         sent = publisher.stop()
         everyone = {node.name for node in self.nodes}
         gone = everyone - self.nodes[0].members()
         statuses = list(dict.fromkeys(result["status"] for result in results))
-        self._rows.append(Row("rabbitmq", fault, len(everyone), len(gone), len(gone), statuses, message_of(results)))
+        self._rows.append(Row("rabbitmq", fault, len(everyone), len(gone), len(gone), statuses, last_message(results)))
         assert not gone
         assert sent
         with client(self.nodes[0].address) as shop:
@@ -66,39 +66,39 @@ class Scene:
             "policy": ANY,
             **options,
         }
-        return outcome(topology_of(topology), memory=os.path.join(self._memory, topology["topology"]))
+        return run_once(topology_of(topology), memory=os.path.join(self._memory, topology["topology"]))
 
 
 @pytest.fixture(scope="module")
-def scene(rows: list[Row], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scene]:
+def scene(rows: list[Row], tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultSetup]:
     with rabbits(3) as nodes:
         cluster(nodes)
         with client(nodes[0].address) as shop:
             shop.declare("orders", "quorum")
-        yield Scene(nodes, rows, tmp_path_factory.mktemp("memory"))
+        yield FaultSetup(nodes, rows, tmp_path_factory.mktemp("memory"))
 
 
-def test_a_source_that_fails(scene: Scene) -> None:
+def test_a_source_that_fails(scene: FaultSetup) -> None:
     config = {"query": "mq.test", "node_basename": "app", "nameservers": ["127.0.0.1"], "port": 1, "timeout": 1}
     scene.tell("the source of RabbitMQ's members fails", [], strategy="dns", config=config)
 
 
-def test_an_empty_source(scene: Scene) -> None:
+def test_an_empty_source(scene: FaultSetup) -> None:
     scene.tell("an empty source of RabbitMQ's members", [])
 
 
-def test_a_source_that_lists_one_of_three(scene: Scene) -> None:
+def test_a_source_that_lists_one_of_three(scene: FaultSetup) -> None:
     scene.tell("1 of RabbitMQ's 3 members listed, any number may go", scene.nodes[:1])
 
 
-def test_a_removal_whose_intent_cannot_be_stored(scene: Scene) -> None:
-    with full_at_intent():
+def test_a_removal_whose_intent_cannot_be_stored(scene: FaultSetup) -> None:
+    with disk_full_at_intent():
         # A state directory of its own, in which no other topology claims the member.
         results = scene.tell("a member of RabbitMQ should go, and the disk is full", scene.nodes[:2], topology="full")
     assert [refused["reason"] for refused in results[-1]["refused"]] == ["no_memory"]
 
 
-def test_a_frozen_member(scene: Scene) -> None:
+def test_a_frozen_member(scene: FaultSetup) -> None:
     frozen = scene.nodes[2]
     frozen.freeze()
     scene.tell("a member of RabbitMQ is frozen", scene.nodes)

@@ -9,7 +9,7 @@ import itertools
 
 import pytest
 
-from tests.faults.scene import Row, Scene, options
+from tests.faults.scene import FaultSetup, Row, options
 from tests.faults.test_dns import QUERY
 from tests.harness.dns.faults import cached, faulty_nameserver, samples
 from tests.harness.erlang.beam import BASENAME, beams, join
@@ -22,7 +22,7 @@ RUNS = 8
 def test_partial_answers_prune_nothing(rows: list[Row], members: int, via_cache: str) -> None:
     with beams(members) as nodes:
         join(nodes)
-        scene = Scene(nodes, options(nodes, "dns"), rows, "DNS")
+        scene = FaultSetup(nodes, options(nodes, "dns"), rows, "DNS")
         fault = samples([node.address for node in nodes], SIZE, seed=members)
         if via_cache:
             # The cache's clock advances with each query, so every second run gets the previous run's answer.

@@ -9,14 +9,14 @@ import re
 
 import pytest
 
-from tests.faults.scene import Row, scene
+from tests.faults.scene import Row, five_node_mesh
 from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
 
 
 def test_cut_link_between_healthy_nodes_is_counted() -> None:
     rows: list[Row] = []
-    with scene(rows, "control", "static") as five:
+    with five_node_mesh(rows, "control", "static") as five:
         one, other, *_rest, gone = five.nodes
 
         def cut() -> None:

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._state import sto
 
 
 @contextmanager
-def full_at_intent() -> Iterator[None]:
+def disk_full_at_intent() -> Iterator[None]:
     replace_file = state_file.replace_file
 
     def write(path: str, content: bytes, synced: bool = False) -> None:

@@ -5,7 +5,7 @@
 
 run = begin(params, tmp_path)
 end(run)["verdict"]
-kill_in("etcd.driver.remove", params, tmp_path)     # after the change, before its outcome is stored
+kill_after("etcd.driver.remove", params, tmp_path)     # after the change, before its outcome is stored
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ json.dump({**returned.values, "warnings": list(returned.warnings)}, sys.stdout)
 _TIMEOUT = 180
 
 
-def begin(params: dict[str, Any], memory: Path, killed_in: str | None = None) -> subprocess.Popen[str]:
+def start_run(params: dict[str, Any], memory: Path, killed_in: str | None = None) -> subprocess.Popen[str]:
     """Start a run in a new process.
 
     :param params: the module's options.
@@ -57,7 +57,7 @@ def begin(params: dict[str, Any], memory: Path, killed_in: str | None = None) ->
     )
 
 
-def end(run: subprocess.Popen[str]) -> dict[str, Any]:
+def wait_for_result(run: subprocess.Popen[str]) -> dict[str, Any]:
     """Wait for a run to succeed, and return its result with its warnings."""
     output = run.communicate(timeout=_TIMEOUT)[0]
     assert run.returncode == 0
@@ -65,7 +65,7 @@ def end(run: subprocess.Popen[str]) -> dict[str, Any]:
     return result
 
 
-def kill_in(change: str, params: dict[str, Any], memory: Path) -> None:
-    run = begin(params, memory, change)
+def kill_after(change: str, params: dict[str, Any], memory: Path) -> None:
+    run = start_run(params, memory, change)
     run.communicate(timeout=_TIMEOUT)
     assert run.returncode == -signal.SIGKILL, change

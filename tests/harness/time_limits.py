@@ -14,7 +14,7 @@ import pytest
 
 _FACTOR = 2
 _LIMITS = {
-    "common.polling": ("SETTLE", "UNCHANGED"),
+    "common.polling": ("SETTLE_TIMEOUT", "UNCHANGED_TIMEOUT"),
     "common.beam.members": ("_REMOVAL_TIMEOUT",),
     "ejabberd.changes": ("_LISTED_TIMEOUT", "_FORGET_TIMEOUT"),
     "erlang.connector": ("_LEAVE_TIMEOUT",),

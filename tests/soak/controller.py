@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
 from tests.faults.controller import kill_in_phase
-from tests.harness.erlang.clusters import outcome
+from tests.harness.erlang.clusters import run_once
 from tests.soak.network import CONTROLLER, enter
 from tests.soak.systems.base import Result
 
@@ -56,4 +56,4 @@ def _run(topology: dict[str, Any], state: Path, log: Path, killed: tuple[str, fl
     logging.basicConfig(filename=log, level=logging.DEBUG, format="%(asctime)s %(process)d %(message)s")
     if killed:
         kill_in_phase(RunRecord, *killed)
-    to.send(outcome(topology_of(topology), memory=str(state)))
+    to.send(run_once(topology_of(topology), memory=str(state)))

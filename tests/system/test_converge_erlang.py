@@ -18,7 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 
 from tests.harness.clock import within
 from tests.harness.erlang.beam import Beam, beams, is_whole, join
-from tests.harness.erlang.clusters import MODES, connects_itself, forget, heal, lost, topology
+from tests.harness.erlang.clusters import MODES, clear_link_events, heal, keep_reconnecting, lost_links, topology
 from tests.harness.loopback import loopback_addresses
 from tests.harness.waiting import wait_until
 
@@ -36,7 +36,7 @@ def test_isolated_nodes_form_a_mesh_and_a_prune_keeps_the_other_links(five_nodes
     assert result["islands"] == [sorted(node.name for node in five_nodes)]
     assert heal(five_nodes)["changed"] is False
 
-    forget(five_nodes)
+    clear_link_events(five_nodes)
     *staying, stray = five_nodes
     predicted = heal(staying, check=True)
     assert is_whole(five_nodes), "check mode changes nothing"
@@ -44,7 +44,7 @@ def test_isolated_nodes_form_a_mesh_and_a_prune_keeps_the_other_links(five_nodes
     assert (result["changed"], result["converged"], result["refused"]) == (True, True, [])
     assert predicted["pruned"] == result["pruned"]
     assert {pruned["node"] for pruned in result["pruned"]} == {stray.name}
-    assert lost(staying, but=[stray]) == {}
+    assert lost_links(staying, but=[stray]) == {}
     assert is_whole(staying)
     assert not stray.peers()
     assert heal(staying)["changed"] is False
@@ -61,14 +61,14 @@ def test_check_mode_predicts_the_new_links(five_nodes: list[Beam]) -> None:
 def test_prune_and_join_complete_in_one_round(five_nodes: list[Beam]) -> None:
     *old, newcomer = five_nodes
     assert heal(old)["converged"]
-    forget(old)
+    clear_link_events(old)
     stray, *staying = old
     wanted = [*staying, newcomer]
     result = heal(wanted, policy={"max_prune": "1"})
     assert result["converged"]
     assert result["rounds"] == 1
     assert is_whole(wanted)
-    assert lost(staying, but=[stray]) == {}
+    assert lost_links(staying, but=[stray]) == {}
     assert {event["event"]: event["node"] for event in result["events"]} == {
         "left": stray.name,
         "joined": newcomer.name,
@@ -88,12 +88,12 @@ def test_pruning_one_of_twenty_live_nodes_keeps_all_other_links(
             stray = nodes[number]
             staying = [node for node in nodes if node is not stray]
             assert heal(staying)["converged"]
-            found = [lost(staying, but=[stray]), is_whole(staying), stray.peers()]
+            found = [lost_links(staying, but=[stray]), is_whole(staying), stray.peers()]
             assert heal(nodes)["converged"]
-            found.append(lost(staying, but=[stray]))
+            found.append(lost_links(staying, but=[stray]))
             if found != [{}, True, frozenset(), {}]:
                 costs[number] = found
-            forget(nodes)
+            clear_link_events(nodes)
     with capsys.disabled():
         clean = tries - len(costs)
         print(f"\npruned 1 of 20 live nodes {tries} times: {clean} times without one nodedown among the other 19")
@@ -106,7 +106,7 @@ def test_several_live_nodes_are_pruned_at_once() -> None:
         strays, staying = nodes[:3], nodes[3:]
         result = heal(staying)
         assert {pruned["node"] for pruned in result["pruned"]} == {stray.name for stray in strays}
-        assert lost(staying, but=strays) == {}
+        assert lost_links(staying, but=strays) == {}
         assert is_whole(staying)
 
 
@@ -122,7 +122,7 @@ def test_split_cluster_is_healed_without_losing_a_link(sizes: Sequence[int]) -> 
         result = heal(nodes)
         assert result["converged"]
         assert len(result["connected"]) == len(sizes) - 1
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
         assert is_whole(nodes)
 
 
@@ -154,12 +154,12 @@ def test_members_that_reject_each_other_are_reported_and_not_rejoined_repeatedly
     ups = [node.ups().count(peer.name) for node in incomplete_mesh for peer in incomplete_mesh]
     assert max(ups) <= 10, "at most two in each of five rounds: the driver's connect and the mesh's own"
     assert any(not heal(incomplete_mesh)["changed"] for _later in range(6))
-    forget(incomplete_mesh)
+    clear_link_events(incomplete_mesh)
     for _later in range(2):
         result = heal(incomplete_mesh)
         assert (result["changed"], result["converged"]) == (False, False)
         assert {refused["reason"] for refused in result["refused"]} == {"unsteady"}
-    assert lost(incomplete_mesh) == {}
+    assert lost_links(incomplete_mesh) == {}
 
 
 def test_before_otp_25_1_a_node_leaves_with_global_suspended(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -168,7 +168,7 @@ def test_before_otp_25_1_a_node_leaves_with_global_suspended(monkeypatch: pytest
         join(nodes)
         *staying, stray = nodes
         assert heal(staying)["converged"]
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
         assert is_whole(staying)
         assert not stray.peers()
         assert heal(nodes)["converged"], "global was resumed"
@@ -184,7 +184,7 @@ def test_frozen_undesired_node_is_not_pruned() -> None:
         assert (result["changed"], result["converged"]) == (False, False)
         assert any("no_answer" in warning and stray.name in warning for warning in result["warnings"])
         stray.thaw()
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
 
 def test_a_frozen_member_is_kept_as_long_as_discovery_lists_it() -> None:
@@ -197,19 +197,19 @@ def test_a_frozen_member_is_kept_as_long_as_discovery_lists_it() -> None:
         with pytest.raises(RoundError, match="on_unreachable"):
             heal(nodes, driver_config={"timeout": 3}, policy={"on_unreachable": "fail"})
         nodes[3].thaw()
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
 
 def test_node_that_reconnects_itself_is_reported_after_one_round() -> None:
     with beams(4) as nodes:
         join(nodes)
         *staying, stray = nodes
-        connects_itself(stray, staying[0])
+        keep_reconnecting(stray, staying[0])
         result = heal(staying)
         assert not result["converged"]
         assert result["rounds"] == 1
         assert any("reconnected by itself" in warning for warning in result["warnings"])
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
 
 
 def test_unresponsive_nodes_share_one_timeout_and_the_others_converge() -> None:
@@ -261,7 +261,7 @@ def test_no_node_is_pruned_above_max_prune() -> None:
         assert {refused["reason"] for refused in result["refused"]} == {"max_prune"}
         assert result["changed"] is False
         assert is_whole(nodes)
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
 
 def test_libcluster_default_functions_use_the_safe_prune() -> None:
@@ -275,7 +275,7 @@ def test_libcluster_default_functions_use_the_safe_prune() -> None:
             list_nodes=["erlang", "nodes", ["connected"]],
         )
         assert result["pruned"] == [{"observer": stray.name, "node": stray.name}]
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
 
 
 def test_custom_functions_are_called_for_each_pair() -> None:
@@ -334,10 +334,10 @@ def test_hidden_members_are_linked_in_pairs_and_visible_members_keep_their_links
         result = heal(nodes)
         assert (result["changed"], result["converged"]) == (True, True)
         assert all(len(node.names("nodes(connected)") & {other.name for other in nodes}) == 3 for node in nodes)
-        forget(nodes)
+        clear_link_events(nodes)
         result = heal(nodes)
         assert (result["changed"], result["converged"]) == (False, True)
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
 
 def test_a_member_that_discovery_knows_by_another_name_is_not_pruned() -> None:
@@ -351,7 +351,7 @@ def test_a_member_that_discovery_knows_by_another_name_is_not_pruned() -> None:
             "other_name"
         }
         assert result["pruned"] == []
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
 
 def test_prune_that_no_member_confirms_is_not_reported_as_done(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -22,7 +22,7 @@ from tests.harness.ansible.command import Ansible, result_of
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.clock import within
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole, join, wait_whole, write_cookie
-from tests.harness.erlang.clusters import lost, with_warnings
+from tests.harness.erlang.clusters import lost_links, with_warnings
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.kubernetes.double import KubeDouble, kube_api
@@ -90,7 +90,7 @@ def test_a_split_cluster_is_healed_and_follows_its_pods(pods: Pods, ansible: Ans
     result = result_of(run)
     assert (result["changed"], result["converged"], result["unreachable_nodes"]) == (True, True, {}), result
     assert is_whole(nodes)
-    assert lost(nodes) == {}
+    assert lost_links(nodes) == {}
     assert pods.api.token not in run.output
 
     result = ansible.module(MEMBERSHIP, **options)
@@ -101,7 +101,7 @@ def test_a_split_cluster_is_healed_and_follows_its_pods(pods: Pods, ansible: Ans
     result = pods.converge()
     assert [action["node"] for action in result["pruned"]] == [nodes[3].name], result
     assert (result["converged"], is_whole(nodes[:3]), nodes[3].peers()) == (True, True, frozenset())
-    assert lost(nodes[:3], but=[nodes[3]]) == {}
+    assert lost_links(nodes[:3], but=[nodes[3]]) == {}
 
     pods.relabel(3, LABELS)
     result = pods.converge()
@@ -130,7 +130,7 @@ def test_unreachable_unlisted_member_is_not_pruned(pods: Pods) -> None:
     wait_until(lambda: is_whole(nodes[:3]), 30, "the members to drop the dead one")
     result = pods.converge()
     assert (result["changed"], result["converged"], result["unreachable_nodes"]) == (False, True, {}), result
-    assert lost(nodes[:3], but=[nodes[3]]) == {}
+    assert lost_links(nodes[:3], but=[nodes[3]]) == {}
 
 
 def test_unreachable_pod_costs_only_one_timeout(pods: Pods) -> None:

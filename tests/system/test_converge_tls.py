@@ -18,7 +18,7 @@ from tests.harness.certificates import CertificateAuthority
 from tests.harness.clock import within
 from tests.harness.docs.code_blocks import guide
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, join
-from tests.harness.erlang.clusters import forget, heal, lost
+from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.loopback import loopback_addresses
 
@@ -44,14 +44,14 @@ def test_split_is_healed_and_a_prune_keeps_the_other_links(
         result = heal(nodes, driver_config=driver_config)
         assert (result["changed"], result["converged"]) == (True, True)
         assert is_whole(nodes)
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
         assert heal(nodes, driver_config=driver_config)["changed"] is False
 
-        forget(nodes)
+        clear_link_events(nodes)
         *staying, stray = nodes
         result = heal(staying, driver_config=driver_config)
         assert (result["converged"], [pruned["node"] for pruned in result["pruned"]]) == (True, [stray.name])
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
         assert is_whole(staying)
         assert not stray.peers()
         assert heal(staying, driver_config=driver_config)["changed"] is False

@@ -15,7 +15,7 @@ from tests.harness.ansible.command import Ansible
 from tests.harness.dns.faults import faulty_nameserver, rcode
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole, join, write_cookie
-from tests.harness.erlang.clusters import forget, lost
+from tests.harness.erlang.clusters import clear_link_events, lost_links
 from tests.harness.kubernetes.double import kube_api
 
 CONVERGE = "selfheal.cluster.converge"
@@ -63,25 +63,25 @@ class Cluster:
     ) -> dict[str, Any]:
         """Assert that a run succeeds and that only links to the pruned nodes are lost."""
         pruned = pruned or []
-        forget(self._nodes)
+        clear_link_events(self._nodes)
         result = dict(self._ansible.playbook(CONVERGE, "-i", str(self._file)).ok().of("chat", MEMBERSHIP))
         assert (result["changed"], result["converged"]) == (changed, True), result
         assert {action["node"] for action in result["pruned"]} == {node.name for node in pruned}
-        assert lost(to, but=pruned) == {}
+        assert lost_links(to, but=pruned) == {}
         assert is_whole(to)
         assert all(not node.peers() for node in self._nodes if node not in to)
         return result
 
     def assert_fails(self, members: list[Beam], reason: str) -> None:
         """Assert that a run fails for this reason and that no link is lost."""
-        forget(self._nodes)
+        clear_link_events(self._nodes)
         run = self._ansible.playbook(CONVERGE, "-i", str(self._file))
         result = run.of("chat", MEMBERSHIP)
         assert run.code != 0
         assert (result["changed"], result["converged"], result["status"]) == (False, False, "failed"), result
         assert "nothing was changed" in result["msg"]
         assert reason in result["msg"]
-        assert lost(self._nodes) == {}
+        assert lost_links(self._nodes) == {}
         assert is_whole(members)
 
 

@@ -14,11 +14,11 @@ import random
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import Absences
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import Caches
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CacheDetector
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import Loop
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
@@ -54,7 +54,7 @@ class SampledSource:
         ttl = int(self.ends - now)
         found = Discovery.complete(self._nodes)
         return Discovery(
-            found.nodes, found.status, ttl=ttl, answers=(Answered("app.example.test A", "127.0.0.53:53", now, ttl),)
+            found.nodes, found.status, ttl=ttl, answers=(SourceAnswer("app.example.test A", "127.0.0.53:53", now, ttl),)
         )
 
     async def ask(self, _attempt: int, pause: float) -> Discovery:
@@ -82,7 +82,7 @@ class Simulation:
 
     def loop(self, seconds: float) -> History:
         history = History("chat", False, lambda _event: None)
-        pace = Pace(duration=seconds, interval=INTERVAL)
+        pace = LoopTiming(duration=seconds, interval=INTERVAL)
         run(Loop(self.reconciler(history.record), history, self.topology.source, 5, pace).run())
         return history
 
@@ -103,14 +103,14 @@ def false_absence_rate(members: int, cached: bool, trials: int, seed: int = 7) -
     """
     at_risk = 0
     for trial in range(trials):
-        source, caches, now = SampledSource(members, seed * trials + trial, cached), Caches(), 0.0
-        absences = Absences(300.0, caches, samples=True)
+        source, caches, now = SampledSource(members, seed * trials + trial, cached), CacheDetector(), 0.0
+        absences = AbsenceCounter(300.0, caches, samples=True)
         all_members = frozenset(name(number) for number in range(1, members + 1))
         while now <= 420 and not absences.absence(now).samples:
             answer = source.answer(now)
-            caches.saw(answer.answers)
-            absences.look(answer, now)
-            absences.saw(all_members, all_members, was_look=True)
+            caches.record_answers(answer.answers)
+            absences.record_poll(answer, now)
+            absences.record_members(all_members, all_members, was_look=True)
             found = absences.absence(now)
             if not found.samples and any(found.seconds(member) >= 300 for member in all_members):
                 at_risk += 1

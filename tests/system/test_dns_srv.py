@@ -21,7 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.regis
 
 from tests.harness.dns.nameserver import TTL, Nameserver, free_port, nameserver
 from tests.harness.erlang.beam import BASENAME, COOKIE, beam
-from tests.harness.erlang.clusters import outcome
+from tests.harness.erlang.clusters import run_once
 
 APP = "_app._tcp.example.test"
 SERVICE = "app.prod.svc.cluster.test"
@@ -97,7 +97,7 @@ def test_member_is_tried_at_each_additional_address(ns: Nameserver) -> None:
     target = "a.example.test"
     with beam(f"{BASENAME}@{target}", "::1", port=free_port("::1")) as node:
         ns.replace(APP, SRV=[f"0 5 4369 {target}."])
-        seen = outcome(
+        seen = run_once(
             topology_of(
                 {
                     "topology": "chat",

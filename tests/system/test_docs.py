@@ -20,14 +20,14 @@ import kubernetes_validate
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import parse as hosts_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import shown as event_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import format_event as event_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table as table_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
 
-from tests.harness.ansible.background import HOW_IT_IS
+from tests.harness.ansible.background import STATUS_EVENTS
 from tests.harness.ansible.command import Ansible
 from tests.harness.docs import checks
 from tests.harness.docs.code_blocks import GUIDES, PAGES, SHELL, Block, all_blocks
@@ -78,7 +78,7 @@ RUN_BY_FILE = {
     ): "test_role_tasks.py::test_failed_agent_is_pruned_only_after_the_source_drops_it",
 }
 
-LOOP_EVENTS = {*HOW_IT_IS, "joined", "lost", "back", "round_failed", "recovered"}
+LOOP_EVENTS = {*STATUS_EVENTS, "joined", "lost", "back", "round_failed", "recovered"}
 """The events that the sample output of a loop may contain."""
 LABELS = {status.label for status in STATUSES.values()}
 """The verdict labels of the table."""

@@ -224,7 +224,7 @@ def test_no_node_joins_or_is_removed_during_a_partition(
     three_members: list[Ejabberd], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """After a lost connection each node runs alone and reports the others as down, even one that we cannot query."""
-    monkeypatch.setattr(polling, "UNCHANGED", 0.5)
+    monkeypatch.setattr(polling, "UNCHANGED_TIMEOUT", 0.5)
     one, other, third = three_members
     partition(three_members)
     everyone = {node.name: "partitioned" for node in three_members}

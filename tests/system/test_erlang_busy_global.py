@@ -10,7 +10,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang i
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links import exclusive
 
 from tests.harness.erlang.beam import beams, is_whole, join, wait_whole
-from tests.harness.erlang.clusters import heal, lost
+from tests.harness.erlang.clusters import heal, lost_links
 from tests.harness.waiting import wait_until
 
 _SUSPEND_GLOBAL = "sys:suspend(global_name_server)"
@@ -28,7 +28,7 @@ def test_busy_member_is_reported_and_no_node_is_disconnected(count: int) -> None
         result = heal(nodes)
         busy.eval(_RESUME_GLOBAL)
         assert is_whole(nodes), "no node leaves later either"
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
         assert (result["changed"], result["converged"]) == (False, False)
         assert any(f"`global` on {busy.name} is busy" in warning for warning in result["warnings"])
         assert heal(nodes)["converged"]
@@ -43,8 +43,8 @@ def test_node_that_leaves_after_the_run_reconnects_by_itself(monkeypatch: pytest
         busy = nodes[2]
         busy.eval(_SUSPEND_GLOBAL)
         assert not heal(nodes, driver_config={"timeout": 2})["converged"]
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
         busy.eval(_RESUME_GLOBAL)
         wait_until(lambda: len(busy.downs()) == 4, 30, "the delayed disconnect")
         wait_whole(nodes)
-        assert lost([node for node in nodes if node is not busy], but=[busy]) == {}
+        assert lost_links([node for node in nodes if node is not busy], but=[busy]) == {}

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from tests.harness.erlang.beam import BASENAME, Beam, epmd, running
-from tests.harness.erlang.clusters import outcome, topology
+from tests.harness.erlang.clusters import run_once, topology
 
 ADDRESS = "127.0.0.1"
 NAMES, PORT = b"n", b"z"
@@ -68,7 +68,7 @@ def relay(epmd_port: int, refused: bytes = b"") -> Iterator[Relay]:
 
 
 def views(names: list[str], server: Relay) -> dict[str, Any]:
-    seen = outcome(topology(names, None, driver_config={"epmd_port": server.server_address[1]}), inspects=True)
+    seen = run_once(topology(names, None, driver_config={"epmd_port": server.server_address[1]}), inspects=True)
     return {**seen, "read": {name for name in names if name not in seen["unreachable_nodes"]}}
 
 

@@ -23,7 +23,7 @@ from tests.harness.clock import within
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.erlang import beam
 from tests.harness.erlang.beam import is_whole
-from tests.harness.erlang.clusters import forget, lost
+from tests.harness.erlang.clusters import clear_link_events, lost_links
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.waiting import wait_until
@@ -158,22 +158,22 @@ def test_mesh_follows_the_file_and_unreachable_host_causes_no_disconnect(tmp_pat
         result = net.converge([], **source)
         assert (result["changed"], result["converged"], result["status"]) == (True, True, COMPLETE), result
         assert is_whole(nodes)
-        forget(nodes)
+        clear_link_events(nodes)
 
         *staying, leaving = nodes
         write(tmp_path, *addresses[:2], "10.64.255.1")  # the router, which has no epmd
         result = net.converge([], **source)
         assert (result["status"], result["pruned"], result["changed"]) == (PARTIAL, [], False), result
         assert result["reasons"] == ["host 10.64.255.1: cannot connect to epmd on 10.64.255.1:4369: Connection refused"]
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
         (tmp_path / NAME).write_text(f"'{addresses[0]}'.\n'{addresses[1]}'")  # being written
         result = net.converge([], **source)
         assert (result["failed"], result["status"], result["changed"]) == (True, FAILED, False), result
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
         write(tmp_path, *addresses[:2])
         result = net.converge([], **source)
         assert ([pruned["node"] for pruned in result["pruned"]], result["converged"]) == ([leaving.name], True), result
-        assert lost(staying, but=[leaving]) == {}
+        assert lost_links(staying, but=[leaving]) == {}
         wait_until(lambda: is_whole(staying), 30, "a whole mesh of those that stay")

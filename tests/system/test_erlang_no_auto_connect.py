@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 import pytest
 
 from tests.harness.erlang.beam import Beam, beams, is_whole, wait_whole
-from tests.harness.erlang.clusters import forget, heal, lost
+from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
 from tests.harness.waiting import wait_until
 
 
@@ -34,9 +34,9 @@ def test_split_is_healed_without_losing_a_link(six_nodes: list[Beam]) -> None:
     for half in (six_nodes[:3], six_nodes[3:]):
         assert heal(half)["converged"]
         assert is_whole(half)
-    forget(six_nodes)
+    clear_link_events(six_nodes)
     result = heal(six_nodes)
-    assert lost(six_nodes) == {}
+    assert lost_links(six_nodes) == {}
     assert is_whole(six_nodes)
     assert (result["converged"], len(result["connected"])) == (True, 9)
     assert heal(six_nodes)["changed"] is False
@@ -54,18 +54,18 @@ def test_single_missing_link_is_restored(auto_connect: str) -> None:
         one, other = six_nodes[1:3]
         one.eval(f"erlang:disconnect_node('{other.name}')")
         wait_until(lambda: one.name not in other.peers() and one.steady() and other.steady(), 30, "the link to be gone")
-        forget(six_nodes)
+        clear_link_events(six_nodes)
         result = heal(six_nodes)
         assert [{link["observer"], link["node"]} for link in result["connected"]] == [{one.name, other.name}]
-        assert (result["converged"], lost(six_nodes)) == (True, {})
+        assert (result["converged"], lost_links(six_nodes)) == (True, {})
         wait_whole(six_nodes)
 
 
 def test_pruned_node_can_rejoin_and_the_others_keep_their_links(six_nodes: list[Beam]) -> None:
-    forget(six_nodes)
+    clear_link_events(six_nodes)
     *staying, stray = six_nodes
     assert heal(staying)["converged"]
     assert not stray.peers()
     assert heal(six_nodes)["converged"]
-    assert lost(staying, but=[stray]) == {}
+    assert lost_links(staying, but=[stray]) == {}
     assert is_whole(six_nodes)

@@ -20,11 +20,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors i
     ConnectionLost,
     CookieRejected,
     EpmdUnreachable,
-    GarbledAnswer,
     HandshakeRefused,
     NameInUse,
     NodeUnreachable,
     NotRegistered,
+    ProtocolError,
     WrongNode,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import (
@@ -240,9 +240,9 @@ class TestCalling:
         assert call(node, "lists", "seq", 1, 500_000) == list(range(1, 500_001))
 
     def test_result_above_the_limits_closes_the_connection(self, node: Beam) -> None:
-        with pytest.raises(GarbledAnswer, match=f"the limit is {MAX_BYTES}"):
+        with pytest.raises(ProtocolError, match=f"the limit is {MAX_BYTES}"):
             call(node, "binary", "copy", b"x", MAX_BYTES)
-        with pytest.raises(GarbledAnswer, match="more terms"):
+        with pytest.raises(ProtocolError, match="more terms"):
             call(node, "lists", "seq", 1, 1_000_001)
 
     @pytest.mark.parametrize(

@@ -13,14 +13,14 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import load_tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd as client_epmd
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
     CallTimeout,
     ConnectionLost,
     EpmdUnreachable,
-    GarbledAnswer,
+    ProtocolError,
     TlsFailed,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
@@ -88,7 +88,7 @@ async def never_replies(reader: asyncio.StreamReader, writer: asyncio.StreamWrit
 
 @pytest.mark.parametrize("answer", [b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\xff" * 70_000, b"\x00\x00", b"\x00\x01s"])
 def test_invalid_handshake_data_is_reported(answer: bytes) -> None:
-    with pytest.raises(GarbledAnswer, match="app@127.0.0.1"):
+    with pytest.raises(ProtocolError, match="app@127.0.0.1"):
         open_at_fake(sends(answer))
 
 
@@ -141,7 +141,7 @@ def test_cancelled_connect_closes_its_socket() -> None:
     ],
 )
 def test_invalid_epmd_response_is_reported(answer: bytes) -> None:
-    with pytest.raises(GarbledAnswer, match="is not epmd"):
+    with pytest.raises(ProtocolError, match="is not epmd"):
         open_at_fake(sends(answer), as_epmd=True)
 
 
@@ -171,7 +171,7 @@ def test_truncated_epmd_name_list_is_an_error(answer: bytes) -> None:
         finally:
             server.close()
 
-    with pytest.raises(GarbledAnswer):
+    with pytest.raises(ProtocolError):
         asyncio.run(run())
 
 
@@ -180,7 +180,7 @@ class TestTls:
 
     @pytest.fixture
     def tls(self) -> Tls | None:
-        return tls_of({"tls": {"validate_certs": False}})
+        return load_tls({"tls": {"validate_certs": False}})
 
     @pytest.fixture
     def server_context(self, tmp_path: Path) -> ssl.SSLContext:
@@ -222,7 +222,7 @@ class TestTls:
     def test_invalid_handshake_data_inside_tls_is_reported(
         self, tls: Tls, server_context: ssl.SSLContext, answer: bytes
     ) -> None:
-        with pytest.raises(GarbledAnswer, match="app@127.0.0.1"):
+        with pytest.raises(ProtocolError, match="app@127.0.0.1"):
             open_at_fake(sends(answer), tls=tls, server_tls=server_context)
 
     def test_peer_that_closes_after_the_tls_handshake_is_reported(

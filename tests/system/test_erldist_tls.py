@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import load_tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import (
     CallTimeout,
@@ -72,7 +72,7 @@ def with_connection(
     async def run() -> Any:
         connection = await NodeConnection.open(
             node.name,
-            **{"cookie": COOKIE, "port": node.port, "timeout": 20, "tls": tls_of({"tls": tls}), **options},
+            **{"cookie": COOKIE, "port": node.port, "timeout": 20, "tls": load_tls({"tls": tls}), **options},
         )
         try:
             return await work(connection)

@@ -339,7 +339,7 @@ def test_wiped_member_is_added_again_once_its_id_is_in_lost() -> None:
         for _run in range(3):
             result = heal(members, driver_config=lost, policy={}, clock=clock)
             assert refusals(result)[f"{broken.name} ({number})"] == "not_yet"
-            clock.passes(200)
+            clock.advance(200)
         result = heal(members, driver_config=lost, policy={}, clock=clock)
         assert ([link["node"] for link in result["pruned"]], refusals(result)) == (
             [f"{broken.name} ({number})"],

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.harness.etcd import Member, etcds, hex_ids
-from tests.harness.own_process import begin, end, kill_in
+from tests.harness.own_process import kill_after, start_run, wait_for_result
 from tests.harness.waiting import wait_until
 
 POLICY = {"absent_for": 0, "confirmation_interval": 0.1, "max_prune": "2"}
@@ -27,14 +27,14 @@ def test_a_run_that_is_killed_after_any_change_is_taken_up_by_the_next(tmp_path:
         dead.kill()
         newcomer = members.newcomer()
         wanted = [*staying, newcomer]
-        kill_in("etcd.driver.remove", params(wanted), tmp_path)
+        kill_after("etcd.driver.remove", params(wanted), tmp_path)
         assert len(hex_ids(staying[0])) == 2
-        kill_in("etcd.driver.add", params(wanted), tmp_path)
-        assert end(begin(params(wanted), tmp_path))["verdict"] == "changing"
+        kill_after("etcd.driver.add", params(wanted), tmp_path)
+        assert wait_for_result(start_run(params(wanted), tmp_path))["verdict"] == "changing"
         newcomer.start(joins=staying)
         wait_until(newcomer.is_healthy, 30, "the newcomer")
-        kill_in("etcd.driver.promote", params(wanted), tmp_path)
-        result = end(begin(params(wanted), tmp_path))
+        kill_after("etcd.driver.promote", params(wanted), tmp_path)
+        result = wait_for_result(start_run(params(wanted), tmp_path))
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
 
 
@@ -45,14 +45,14 @@ def test_two_runs_without_a_common_memory_end_as_one_would(tmp_path: Path) -> No
         other.kill()
         newcomer = members.newcomer()
         wanted = [*staying, newcomer]
-        runs = [begin(params(wanted), tmp_path / name) for name in ("here", "there")]
+        runs = [start_run(params(wanted), tmp_path / name) for name in ("here", "there")]
         for run in runs:
-            end(run)
-        result = end(begin(params(wanted), tmp_path / "here"))
+            wait_for_result(run)
+        result = wait_for_result(start_run(params(wanted), tmp_path / "here"))
         assert result["refused"] == [
             {"node": newcomer.name, "action": "connect", "operation": "promote", "reason": "awaiting_start"}
         ]
         assert len(hex_ids(staying[0])) == len(wanted)
         newcomer.start(joins=staying)
         wait_until(newcomer.is_healthy, 30, "the newcomer")
-        assert end(begin(params(wanted), tmp_path / "there"))["verdict"] == "whole"
+        assert wait_for_result(start_run(params(wanted), tmp_path / "there"))["verdict"] == "whole"

@@ -18,8 +18,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.source im
 
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.eda.event_source import (
+    EVENT_TIMEOUT,
     QUERY,
-    SOON,
     Events,
     chat_topology,
     names_of,
@@ -178,7 +178,9 @@ def test_error_from_an_event_filter_is_raised_unwrapped() -> None:
             raise KeyError("no such key")
 
     with pytest.raises(KeyError, match="no such key"):
-        asyncio.run(asyncio.wait_for(emit_events(Filtered(), {"topologies": {"chat": STATIC, "web": STATIC}}), SOON))
+        asyncio.run(
+            asyncio.wait_for(emit_events(Filtered(), {"topologies": {"chat": STATIC, "web": STATIC}}), EVENT_TIMEOUT)
+        )
 
 
 def test_failing_topology_does_not_affect_the_others() -> None:

@@ -20,16 +20,16 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 
-from tests.harness.exec.files import Files, shell
+from tests.harness.exec.files import FileCluster, shell
 from tests.harness.outcomes import problem_of
 
 
 @pytest.fixture
-def files(tmp_path: Path) -> Files:
-    return Files(tmp_path, 4)
+def files(tmp_path: Path) -> FileCluster:
+    return FileCluster(tmp_path, 4)
 
 
-def test_nodes_are_linked_in_pairs_and_an_undesired_node_is_removed_from_every_list(files: Files) -> None:
+def test_nodes_are_linked_in_pairs_and_an_undesired_node_is_removed_from_every_list(files: FileCluster) -> None:
     assert len(files.heal(check=True)["connected"]) == 6
     assert not any(files.peers(name) for name in files.names), "check mode changes nothing"
     result = files.heal()
@@ -46,7 +46,7 @@ def test_nodes_are_linked_in_pairs_and_an_undesired_node_is_removed_from_every_l
     assert files.heal(staying)["changed"] is False
 
 
-def test_removal_that_spreads_by_itself_runs_the_command_once(files: Files) -> None:
+def test_removal_that_spreads_by_itself_runs_the_command_once(files: FileCluster) -> None:
     """A second call would fail here, as ``rm`` does for a file that is gone."""
     files.heal()
     *staying, stray = files.names
@@ -61,7 +61,7 @@ def test_removal_that_spreads_by_itself_runs_the_command_once(files: Files) -> N
 
 def test_unsettled_member_is_reported_and_never_pruned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A Serf agent stays in state ``leaving`` if it restarts from its snapshot after it was pruned."""
-    monkeypatch.setattr(polling, "UNCHANGED", 0.5)
+    monkeypatch.setattr(polling, "UNCHANGED_TIMEOUT", 0.5)
     members = [{"name": name, "status": status} for name, status in (("web1", "alive"), ("web2", "leaving"))]
     (tmp_path / "web1").write_text(json.dumps(members))
     (tmp_path / "web2").write_text(json.dumps([{**member, "status": "alive"} for member in members]))
@@ -130,7 +130,7 @@ def test_prune_is_refused_if_an_observed_member_stops_responding(tmp_path: Path,
     assert problem == f"nothing was done: {silent} stopped responding"
 
 
-def test_failed_prune_is_not_reported_as_done(files: Files) -> None:
+def test_failed_prune_is_not_reported_as_done(files: FileCluster) -> None:
     files.heal()
     *staying, stray = files.names
     one_fails = shell('[ "$1" != 10.0.0.2 ] || { echo no >&2; exit 9; }', "{observer}")
@@ -145,7 +145,7 @@ def test_failed_prune_is_not_reported_as_done(files: Files) -> None:
 @pytest.mark.parametrize("they_stay", [True, False])
 def test_nodes_pruned_together_do_not_verify_each_other(tmp_path: Path, they_stay: bool) -> None:
     """After their removal, the pruned nodes either keep listing each other or stop responding."""
-    files = Files(tmp_path, 6)
+    files = FileCluster(tmp_path, 6)
     files.heal()
     staying, strays = files.names[:4], files.names[4:]
     forget = 'cd "$1"; rm -f ' + ("10.0.0.[1-4]/$2 $2/10.0.0.[1-4]" if they_stay else "*/$2; rm -rf $2")
@@ -159,7 +159,7 @@ def test_nodes_pruned_together_do_not_verify_each_other(tmp_path: Path, they_sta
     assert files.heal(staying, **options)["changed"] is False
 
 
-def test_single_failed_list_nodes_call_is_retried(files: Files) -> None:
+def test_single_failed_list_nodes_call_is_retried(files: FileCluster) -> None:
     """The failure hits the first read after all nodes are linked, on a node that runs no connect command."""
     one, two, new = files.names[:3]
     files.heal([one, two])
@@ -173,7 +173,7 @@ def test_single_failed_list_nodes_call_is_retried(files: Files) -> None:
     assert (result["converged"], result["unreachable_nodes"], result["warnings"]) == (True, {}, [])
 
 
-def test_connect_without_effect_is_not_reported_as_done(files: Files) -> None:
+def test_connect_without_effect_is_not_reported_as_done(files: FileCluster) -> None:
     result = files.heal(files.names[:2], connect=["true"])
     assert (result["changed"], result["converged"], result["connected"]) == (False, False, [])
     expected = r"10.0.0.\d is not listed by 10.0.0.\d: .*another name"
@@ -181,19 +181,19 @@ def test_connect_without_effect_is_not_reported_as_done(files: Files) -> None:
     assert [event["event"] for event in result["events"]] == ["connect_failed"]
 
 
-def test_connect_that_takes_effect_late_is_verified(files: Files) -> None:
+def test_connect_that_takes_effect_late_is_verified(files: FileCluster) -> None:
     script = f'cd {files.directory}; (sleep 1; touch "$1/$2" "$2/$1") >/dev/null 2>&1 &'
     result = files.heal(connect=shell(script, "{observer}", "{node}"))
     assert (result["changed"], result["converged"], len(result["connected"])) == (True, True, 6)
 
 
-def list_themselves(files: Files) -> None:
+def list_themselves(files: FileCluster) -> None:
     files.heal()
     for name in files.names:
         (files.directory / name / name).touch()
 
 
-def test_a_live_member_is_not_pruned_under_its_other_name(files: Files) -> None:
+def test_a_live_member_is_not_pruned_under_its_other_name(files: FileCluster) -> None:
     list_themselves(files)
     *known, real = files.names
     (files.directory / "alias").symlink_to(real)
@@ -208,7 +208,7 @@ def test_a_live_member_is_not_pruned_under_its_other_name(files: Files) -> None:
     assert all(files.peers(name) >= set(files.names) for name in files.names)
 
 
-def test_possible_alias_of_a_desired_member_is_not_pruned(files: Files) -> None:
+def test_possible_alias_of_a_desired_member_is_not_pruned(files: FileCluster) -> None:
     list_themselves(files)
     *known, one, two = files.names
     (files.directory / "alias").symlink_to(two)
@@ -220,7 +220,7 @@ def test_possible_alias_of_a_desired_member_is_not_pruned(files: Files) -> None:
     assert all(files.peers(name) >= set(files.names) for name in files.names)
 
 
-def test_two_nodes_that_share_only_an_undesired_peer_are_connected(files: Files) -> None:
+def test_two_nodes_that_share_only_an_undesired_peer_are_connected(files: FileCluster) -> None:
     one, two, stray = files.names[:3]
     for name in (one, two):
         (files.directory / name / stray).touch()
@@ -231,7 +231,7 @@ def test_two_nodes_that_share_only_an_undesired_peer_are_connected(files: Files)
     assert result["refused"] == [{"node": stray, "action": "prune", "operation": None, "reason": "prune_live"}]
 
 
-def test_failed_connect_is_reported_and_the_other_nodes_are_linked(files: Files) -> None:
+def test_failed_connect_is_reported_and_the_other_nodes_are_linked(files: FileCluster) -> None:
     *good, bad = files.names
     script = f'[ "$2" != {bad} ] && [ "$1" != {bad} ] && cd {files.directory} && touch "$1/$2" "$2/$1"'
     result = files.heal(connect=shell(script, "{observer}", "{node}"))

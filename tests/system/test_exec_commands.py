@@ -17,17 +17,17 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
 
-from tests.harness.ansible.background import MEMBERSHIP, SOON, is_alive, run
+from tests.harness.ansible.background import EXIT_TIMEOUT, MEMBERSHIP, is_alive, run
 from tests.harness.ansible.command import Ansible
 from tests.harness.clock import within
 from tests.harness.erlang.clusters import with_warnings
-from tests.harness.exec.files import Files, reason, shell
+from tests.harness.exec.files import FileCluster, shell, unreachable_reason
 from tests.harness.waiting import wait_until
 
 
 @pytest.fixture
-def files(tmp_path: Path) -> Files:
-    return Files(tmp_path, 4)
+def files(tmp_path: Path) -> FileCluster:
+    return FileCluster(tmp_path, 4)
 
 
 @pytest.mark.parametrize(
@@ -49,9 +49,9 @@ def files(tmp_path: Path) -> Files:
         ("sleep 60 & echo 10.0.0.2", "a child process did not close its output within 3 s"),
     ],
 )
-def test_failed_list_nodes_command_makes_the_member_unreachable(files: Files, script: str, expected: str) -> None:
+def test_failed_list_nodes_command_makes_the_member_unreachable(files: FileCluster, script: str, expected: str) -> None:
     waits = re.search(r"within (\d+) s", expected)
-    found = reason(files, script, driver_config={"timeout": int(waits[1]) if waits else 60})
+    found = unreachable_reason(files, script, driver_config={"timeout": int(waits[1]) if waits else 60})
     assert expected in found
     assert found.isprintable()
     assert len(found) < 300
@@ -66,7 +66,9 @@ def test_failed_list_nodes_command_makes_the_member_unreachable(files: Files, sc
         ("""echo '{"n": "10.0.0.2"}'""", "driver_config.path does not match a list of strings"),
     ],
 )
-def test_json_output_without_a_name_list_makes_the_member_unreachable(files: Files, script: str, expected: str) -> None:
+def test_json_output_without_a_name_list_makes_the_member_unreachable(
+    files: FileCluster, script: str, expected: str
+) -> None:
     one = files.names[0]
     test = f"""if [ "$1" = {one} ]; then {script}; else echo '{{"n": []}}'; fi"""
     options: dict[str, Any] = {
@@ -82,33 +84,35 @@ def _has_ended(pid: int) -> bool:
     return not is_alive(pid)
 
 
-def test_children_of_a_timed_out_command_are_killed(files: Files) -> None:
+def test_children_of_a_timed_out_command_are_killed(files: FileCluster) -> None:
     pids = files.directory / "pids"
-    assert "did not finish" in reason(files, f"sleep 61 & echo $! >>{pids}; sleep 62", driver_config={"timeout": 1})
+    assert "did not finish" in unreachable_reason(
+        files, f"sleep 61 & echo $! >>{pids}; sleep 62", driver_config={"timeout": 1}
+    )
     for pid in pids.read_text().split():
-        wait_until(partial(_has_ended, int(pid)), SOON, "the command's child to end")
+        wait_until(partial(_has_ended, int(pid)), EXIT_TIMEOUT, "the command's child to end")
 
 
 def test_killing_a_command_logs_no_asyncio_warning(
-    files: Files, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+    files: FileCluster, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     kill_group = os.killpg
 
     def kill_at_once(pid: int, number: int) -> None:
         kill_group(pid, number)
-        wait_until(partial(_has_ended, pid), SOON, "the command to end")
+        wait_until(partial(_has_ended, pid), EXIT_TIMEOUT, "the command to end")
 
     monkeypatch.setattr(os, "killpg", kill_at_once)
-    assert "did not finish" in reason(files, "exec sleep 60", driver_config={"timeout": 1})
+    assert "did not finish" in unreachable_reason(files, "exec sleep 60", driver_config={"timeout": 1})
     assert caplog.messages == []
 
 
-def test_run_fails_if_no_member_responds(files: Files) -> None:
+def test_run_fails_if_no_member_responds(files: FileCluster) -> None:
     with pytest.raises(RoundError, match="none of the 4 desired nodes answered, so nothing was changed"):
         files.heal(list_nodes=["false"])
 
 
-def test_slow_members_do_not_delay_the_others(files: Files) -> None:
+def test_slow_members_do_not_delay_the_others(files: FileCluster) -> None:
     script = f'case "$1" in *.1|*.2) sleep 60;; *) ls {files.directory}/"$1";; esac'
     with within(6, work=1.5):
         result = files.heal(list_nodes=shell(script, "{observer}"), driver_config={"timeout": 6, "parallel": 3})
@@ -116,7 +120,7 @@ def test_slow_members_do_not_delay_the_others(files: Files) -> None:
     assert files.peers("10.0.0.3") >= {"10.0.0.4"}
 
 
-def test_parallel_limits_the_number_of_concurrent_commands(files: Files) -> None:
+def test_parallel_limits_the_number_of_concurrent_commands(files: FileCluster) -> None:
     log = files.directory / "log"
     script = f'echo + >>{log}; sleep 0.1; echo - >>{log}; ls {files.directory}/"$1"'
     inspect(topology_of(files.topology(list_nodes=shell(script, "{observer}"), driver_config={"parallel": 2})))
@@ -126,14 +130,14 @@ def test_parallel_limits_the_number_of_concurrent_commands(files: Files) -> None
     assert (max(running), len(running)) == (2, 9)
 
 
-def test_arguments_reach_the_program_unchanged(files: Files) -> None:
+def test_arguments_reach_the_program_unchanged(files: FileCluster) -> None:
     log = files.directory / "log"
     words = ["{observer_address}:{{x}}", "", "a b", "$(id) `id` ; * \" ' \\"]
     files.heal(files.names[:1], list_nodes=shell(f'printf "%s|" "$@" >{log}', *words))
     assert log.read_text() == "10.0.0.1:{x}||a b|$(id) `id` ; * \" ' \\|"
 
 
-def test_undesired_member_is_queried_only_if_its_name_contains_an_address(files: Files) -> None:
+def test_undesired_member_is_queried_only_if_its_name_contains_an_address(files: FileCluster) -> None:
     files.heal()
     *staying, stray = files.names
     by_address = ["ls", f"{files.directory}/{{observer_address}}"]
@@ -159,7 +163,7 @@ def test_undesired_member_is_queried_only_if_its_name_contains_an_address(files:
     ],
 )
 def test_invalid_options_are_rejected_before_any_command_runs(
-    files: Files, options: dict[str, Any], expected: str
+    files: FileCluster, options: dict[str, Any], expected: str
 ) -> None:
     ran = files.directory / "ran"
     with pytest.raises(OptionError) as caught:
@@ -168,7 +172,7 @@ def test_invalid_options_are_rejected_before_any_command_runs(
     assert not ran.exists()
 
 
-def test_commands_receive_secrets_through_the_environment(ansible: Ansible, files: Files) -> None:
+def test_commands_receive_secrets_through_the_environment(ansible: Ansible, files: FileCluster) -> None:
     script = f'test "$TOKEN" = a-token-of-the-tests && ls {files.directory}/"$1"'
     task = {MEMBERSHIP: files.topology(list_nodes=shell(script, "{observer}"))}
     plays = [{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]
@@ -182,7 +186,7 @@ def test_commands_receive_secrets_through_the_environment(ansible: Ansible, file
 
 
 @pytest.mark.parametrize("command", ["list_nodes", "connect"])
-def test_an_interrupted_run_leaves_no_process_behind(ansible: Ansible, files: Files, command: str) -> None:
+def test_an_interrupted_run_leaves_no_process_behind(ansible: Ansible, files: FileCluster, command: str) -> None:
     started = files.directory / "started"
     hanging = shell(f"sleep 63 & echo $! >>{started}; sleep 64")
     with run(ansible, files.topology(**{command: hanging}, driver_config={"timeout": 5})) as running:
@@ -194,4 +198,4 @@ def test_an_interrupted_run_leaves_no_process_behind(ansible: Ansible, files: Fi
         assert "topology 'files': interrupted" in running.result["msg"]
         assert running.result["changed"] is False
     for pid in started.read_text().split():
-        wait_until(partial(_has_ended, int(pid)), SOON, "the command's child to end")
+        wait_until(partial(_has_ended, int(pid)), EXIT_TIMEOUT, "the command's child to end")

@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.clock import within
 from tests.harness.erlang.clusters import with_warnings
-from tests.harness.exec.serf import Agent, agents, documented, is_whole, join, topology, wait_failed
+from tests.harness.exec.serf import Agent, agents, documented_inventory, is_whole, join, topology, wait_failed
 
 MEMBERSHIP = "selfheal.cluster.membership"
 
@@ -54,7 +54,7 @@ def test_module_joins_separate_agents(ansible: Ansible) -> None:
 
 def test_playbooks_work_with_the_documented_inventory(ansible: Ansible, tmp_path: Path) -> None:
     with agents(3) as nodes:
-        inventory = documented()
+        inventory = documented_inventory()
         inventory["topologies"]["web"]["config"]["nodes"] = [node.node for node in nodes]
         file = tmp_path / "web.cluster.yml"
         file.write_text(yaml.safe_dump(inventory))
@@ -156,7 +156,7 @@ def test_serf_accepts_unknown_names_and_an_empty_filter_result_is_an_error() -> 
     with agents(1) as (lone,):
         lone.serf("force-leave", "nobody")
         assert json.loads(lone.serf("members", "-format=json", "-name=nobody")) == {"members": None}
-        filtered = [*documented()["topologies"]["web"]["list_nodes"], "-name=nobody"]
+        filtered = [*documented_inventory()["topologies"]["web"]["list_nodes"], "-name=nobody"]
         with pytest.raises(RoundError, match=r"driver_config\.path finds nothing in the output of list_nodes"):
             heal([lone], list_nodes=filtered)
 

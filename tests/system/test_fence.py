@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connecti
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join, wait_whole
-from tests.harness.erlang.clusters import MODES, connects_itself, heal, lost
+from tests.harness.erlang.clusters import MODES, heal, keep_reconnecting, lost_links
 
 FENCE = {"fence": True}
 
@@ -31,7 +31,7 @@ def test_a_node_that_connects_itself_stays_out_until_it_is_desired_again(mode: s
         for node in nodes:
             node.forget()
         *staying, stray = nodes
-        connects_itself(stray, staying[0])
+        keep_reconnecting(stray, staying[0])
 
         predicted = heal(staying, policy=FENCE, check=True)
         assert stray.peers()
@@ -40,7 +40,7 @@ def test_a_node_that_connects_itself_stays_out_until_it_is_desired_again(mode: s
         assert (result["changed"], result["converged"]) == (True, True), result["warnings"]
         assert predicted["pruned"] == result["pruned"]
         assert not stray.peers()
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
         assert is_whole(staying)
         assert stray.eval("erlang:get_cookie()") != f"'{COOKIE}'"
         assert heal(staying, policy=FENCE)["changed"] is False
@@ -48,7 +48,7 @@ def test_a_node_that_connects_itself_stays_out_until_it_is_desired_again(mode: s
         result = heal(nodes, policy=FENCE)
         assert (result["changed"], result["converged"]) == (True, True), result["warnings"]
         wait_whole(nodes)
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
         cookies = stray.names("[erlang:get_cookie(Node) || Node <- [node() | nodes(known)]]")
         assert cookies == {COOKIE}
         assert heal(nodes, policy=FENCE)["changed"] is False
@@ -62,7 +62,7 @@ def test_fenced_node_is_unreachable_without_the_fence_option() -> None:
         result = heal(nodes)
         assert not result["converged"]
         assert "cookie rejected" in result["unreachable_nodes"][stray.name]
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
 
 
 def test_foreign_node_with_another_cookie_is_not_treated_as_fenced() -> None:
@@ -81,7 +81,7 @@ def test_two_fenced_nodes_are_unfenced_in_one_run() -> None:
         assert not other.peers()
         assert heal(nodes, policy=FENCE)["converged"]
         assert is_whole(nodes)
-        assert lost(staying, but=[one, other]) == {}
+        assert lost_links(staying, but=[one, other]) == {}
 
 
 def test_incomplete_cookie_change_is_rolled_back(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -97,7 +97,7 @@ def test_incomplete_cookie_change_is_rolled_back(monkeypatch: pytest.MonkeyPatch
         assert result["pruned"] == []
         assert any("could not all be changed" in warning for warning in result["warnings"])
         assert is_whole(nodes)
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
         assert stray.names("[erlang:get_cookie(Node) || Node <- [node() | nodes(known)]]") == {COOKIE}
 
 
@@ -126,7 +126,7 @@ def test_node_that_was_fenced_twice_can_be_unfenced() -> None:
         assert heal(nodes, policy=FENCE)["converged"]
         wait_whole(nodes)
         assert stray.names("[erlang:get_cookie(Node) || Node <- ['app@127.0.0.99', node() | nodes(known)]]") == {COOKIE}
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
 
 
 def test_connect_is_retried_if_it_fails_right_after_unfencing(
@@ -151,7 +151,7 @@ def test_connect_is_retried_if_it_fails_right_after_unfencing(
         assert refused
         assert (result["changed"], result["converged"]) == (True, True), result["warnings"]
         assert is_whole(nodes)
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
 
 
 def test_unfencing_restores_a_per_peer_cookie() -> None:
@@ -179,7 +179,7 @@ def test_before_otp_25_1_a_fenced_node_leaves_by_a_separate_call(monkeypatch: py
         assert heal(staying, policy=FENCE)["converged"]
         assert not stray.peers()
         assert heal(nodes, policy=FENCE)["converged"]
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
 
 
 def test_a_frozen_node_is_neither_fenced_nor_pruned() -> None:
@@ -191,7 +191,7 @@ def test_a_frozen_node_is_neither_fenced_nor_pruned() -> None:
         stray.thaw()
         assert [(refused["node"], refused["reason"]) for refused in result["refused"]] == [(stray.name, "no_answer")]
         wait_whole(nodes)
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
 
 def call_on(node: Beam, cookie: str, call: RemoteCall) -> None:

@@ -29,11 +29,11 @@ from tests.harness.sources.gossip import (
     LATIN_1_ATOMS,
     LOOPBACK,
     UTF_8_ATOMS,
-    all_send,
+    all_heartbeats,
+    discovery_result,
     flood,
     free_udp_port,
     heartbeats,
-    listing,
 )
 
 SECRET = "a-secret-of-the-tests"
@@ -53,7 +53,7 @@ def port() -> int:
 
 def discover_gossip(port: int, **config: Any) -> dict[str, Any]:
     config = {"multicast_if": LOOPBACK, "listen": LISTEN_SECONDS, "port": port, **config}
-    return listing({"topology": "chat", "strategy": "gossip", "config": config})
+    return discovery_result({"topology": "chat", "strategy": "gossip", "config": config})
 
 
 def failure(port: int, **config: Any) -> str:
@@ -128,7 +128,7 @@ def test_no_packets_fails_the_discovery_after_the_listen_time(port: int) -> None
 def test_nodes_are_discovered_during_a_flood_of_invalid_packets(
     nodes: list[Beam], port: int, secret: str | None
 ) -> None:
-    with all_send(nodes, port, secret=secret), flood(port):
+    with all_heartbeats(nodes, port, secret=secret), flood(port):
         start = time.monotonic()
         with within(3, work=4):
             found = discover_gossip(port, secret=secret, listen=3)
@@ -239,7 +239,7 @@ def test_address_that_is_not_local_is_rejected(port: int, config: dict[str, Any]
 
 def test_broadcast_heartbeats_are_received(nodes: list[Beam], port: int) -> None:
     address = "127.255.255.255"
-    with all_send(nodes, port, address=address, broadcast=True, secret=SECRET):
+    with all_heartbeats(nodes, port, address=address, broadcast=True, secret=SECRET):
         found = discover_gossip(port, multicast_if=None, broadcast_only=True, multicast_addr=address, secret=SECRET)
     assert (found["status"], set(found["nodes"])) == ("complete", {node.name for node in nodes})
     assert f"on broadcast address {address}, port {port}: " in failure(
@@ -276,7 +276,7 @@ def test_module_and_inventory_discover_gossiping_nodes(nodes: list[Beam], port: 
             }
         )
     )
-    with all_send(nodes, port, secret=SECRET):
+    with all_heartbeats(nodes, port, secret=SECRET):
         result = ansible.module("selfheal.cluster.nodes_info", strategy="gossip", config=config)
         hosts = ansible.inventory(Path(file))["_meta"]["hostvars"]
     assert result["status"] == "complete"

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole
-from tests.harness.erlang.clusters import lost
-from tests.harness.sources.gossip import Host, Lan, all_send, flood, heartbeats, lan, members
+from tests.harness.erlang.clusters import lost_links
+from tests.harness.sources.gossip import Host, Lan, all_heartbeats, flood, heartbeats, lan, members
 
 SECRET = "a-secret-of-the-tests"
 LISTEN = 1.0
@@ -52,7 +52,7 @@ def converge(host: Host, nodes: Sequence[Beam], policy: dict[str, Any] | None = 
 
 
 def test_all_nodes_on_the_segment_are_discovered_with_libcluster_defaults(controller: Host, nodes: list[Beam]) -> None:
-    with all_send(nodes, interface=None):
+    with all_heartbeats(nodes, interface=None):
         found = discover_gossip(controller)
     assert (found["status"], found["authoritative"]) == ("complete", False)
     assert found["heard_from"] == {node.name: [node.address] for node in nodes}
@@ -60,7 +60,7 @@ def test_all_nodes_on_the_segment_are_discovered_with_libcluster_defaults(contro
 
 def test_subnet_and_global_broadcasts_are_received(net: Lan, controller: Host, nodes: list[Beam]) -> None:
     for address in (net.broadcast, "255.255.255.255"):
-        with all_send(nodes, address=address, broadcast=True):
+        with all_heartbeats(nodes, address=address, broadcast=True):
             found = discover_gossip(controller, broadcast_only=True, multicast_addr=address)
         assert (found["status"], found["nodes"]) == ("complete", {node.name: node.address for node in nodes})
 
@@ -78,7 +78,7 @@ def test_flooding_host_does_not_hide_the_nodes(
     net: Lan, controller: Host, nodes: list[Beam], secret: str | None
 ) -> None:
     config = {"secret": secret} if secret else {}
-    with all_send(nodes, interface=None, secret=secret), flood(host=net.hosts[4]):
+    with all_heartbeats(nodes, interface=None, secret=secret), flood(host=net.hosts[4]):
         found = discover_gossip(controller, **config)
     assert found["status"] == "partial"
     assert found["nodes"] == {node.name: node.address for node in nodes}
@@ -86,7 +86,7 @@ def test_flooding_host_does_not_hide_the_nodes(
 
 
 def test_wrong_secret_fails_and_changes_nothing(controller: Host, nodes: list[Beam]) -> None:
-    with all_send(nodes, interface=None, secret=SECRET):
+    with all_heartbeats(nodes, interface=None, secret=SECRET):
         result = converge(controller, nodes, {"prune_unauthoritative": True, "allow_empty": True}, secret="another")
     assert (result["failed"], result["changed"]) == (True, False)
     assert "from 10.65.0.2, 10.65.0.3, 10.65.0.4: decryption failed; check config.secret" in result["msg"]
@@ -108,7 +108,7 @@ def test_missing_multicast_route_is_reported(net: Lan) -> None:
 def test_gossiping_nodes_are_connected_and_a_quiet_node_is_kept_by_default(net: Lan, controller: Host) -> None:
     with (
         members(net.hosts[1:4], port=9101) as nodes,
-        all_send(nodes[:2], interface=None, secret=SECRET),
+        all_heartbeats(nodes[:2], interface=None, secret=SECRET),
     ):
         *gossiping, quiet = nodes
         result = converge(controller, nodes, secret=SECRET)
@@ -128,7 +128,7 @@ def test_gossiping_nodes_are_connected_and_a_quiet_node_is_kept_by_default(net: 
         assert (result["status"], result["pruned"]) == ("partial", [])
         assert [refused["reason"] for refused in result["refused"]] == ["partial"]
         assert is_whole(nodes)
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
         result = converge(controller, nodes, {"prune_unauthoritative": True}, secret=SECRET)
         assert [pruned["node"] for pruned in result["pruned"]] == [quiet.name]

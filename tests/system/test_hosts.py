@@ -10,7 +10,7 @@ from typing import Any
 
 from tests.harness.erlang import beam
 from tests.harness.erlang.beam import Beam, is_whole
-from tests.harness.erlang.clusters import forget, heal, lost
+from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
 from tests.harness.erlang.hosts import hosts, network
 from tests.harness.waiting import wait_until
 
@@ -28,20 +28,20 @@ def test_network_partition_is_healed_once_the_network_is_restored() -> None:
         net.cut()
         wait_until(lambda: is_whole(here, steady=False) and is_whole(there, steady=False), 30, "two islands")
         wait_until(lambda: is_whole(here) and is_whole(there), 30, "two steady islands")
-        forget(nodes)
+        clear_link_events(nodes)
         seen = net.inspect(nodes)
         assert sorted(seen["islands"]) == sorted(sorted(node.name for node in site) for site in (here, there))
         assert (seen["unreachable_nodes"], seen["converged"]) == ({}, False), "the controller still sees all of them"
 
         tried = net.converge(nodes)
         assert (tried["converged"], len(tried["islands"])) == (False, 2)
-        assert lost(nodes) == {}, "a failed connect must not affect existing links"
+        assert lost_links(nodes) == {}, "a failed connect must not affect existing links"
 
         net.mend()
         result = net.converge(nodes)
         assert (result["changed"], result["converged"]) == (True, True), result
         assert is_whole(nodes)
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
         assert net.converge(nodes)["changed"] is False
 
 
@@ -50,11 +50,11 @@ def test_retired_host_leaves_and_the_others_keep_their_links() -> None:
         assert all(node.name.startswith("app@fd00:") for node in nodes)
         assert net.converge(nodes)["converged"]
         assert is_whole(nodes)
-        forget(nodes)
+        clear_link_events(nodes)
         *staying, stray = nodes
         result = net.converge(staying)
         assert ([pruned["node"] for pruned in result["pruned"]], result["converged"]) == ([stray.name], True), result
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
         assert is_whole(staying)
         assert not stray.peers()
 
@@ -69,9 +69,9 @@ def test_short_names_work_with_epmd_on_a_custom_port() -> None:
         result = heal(nodes, **options)
         assert (result["changed"], result["converged"]) == (True, True), result
         assert is_whole(nodes)
-        forget(nodes)
+        clear_link_events(nodes)
         *staying, stray = nodes
         result = heal(staying, **options)
         assert ([pruned["node"] for pruned in result["pruned"]], result["converged"]) == ([stray.name], True), result
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
         assert not stray.peers()

@@ -14,7 +14,7 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 
-from tests.harness.ansible.command import PACKED, Ansible, Run
+from tests.harness.ansible.command import AS_MODULE, Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, beams, join
 
 INFO, MEMBERSHIP, NODES_INFO = (
@@ -72,7 +72,7 @@ def both(nodes: list[Beam], tmp_path_factory: pytest.TempPathFactory) -> tuple[R
         for name, (module, options) in CASES.items()
     ]
     in_process, packed = (
-        play(Ansible(tmp_path_factory.mktemp("home")), *tasks, **keywords) for keywords in ({}, PACKED)
+        play(Ansible(tmp_path_factory.mktemp("home")), *tasks, **keywords) for keywords in ({}, AS_MODULE)
     )
     return in_process, packed
 
@@ -156,7 +156,7 @@ def test_relative_paths_and_vault_values_work_in_both_modes(ansible: Ansible, no
             **way,
         }
         for config in configs
-        for way in ({}, PACKED)
+        for way in ({}, AS_MODULE)
     ]
     plays = [{"hosts": "localhost", "gather_facts": False, "vars_files": ["secrets.yml"], "tasks": tasks}]
     (place / "play.yml").write_text(yaml.safe_dump(plays))

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from tests.harness.ansible.command import Ansible
-from tests.harness.ansible.inventories import bare, evaluate, static, write
+from tests.harness.ansible.inventories import evaluate, static, without_unsafe_marks, write
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
-from tests.harness.erlang.clusters import outcome, topology
+from tests.harness.erlang.clusters import run_once, topology
 
 CONVERGE = "selfheal.cluster.converge"
 
@@ -88,7 +88,7 @@ def test_cookie_that_yaml_turned_into_a_number_is_rejected_with_advice(ansible: 
 def test_cookie_that_is_numeric_or_ends_in_a_space_is_accepted(cookie: str) -> None:
     with beams(1) as (node,):
         node.eval(f"erlang:set_cookie(node(), '{cookie}')")
-        assert outcome(topology([node.name], node.port, driver_config={"cookie": cookie}))["verdict"] == "whole"
+        assert run_once(topology([node.name], node.port, driver_config={"cookie": cookie}))["verdict"] == "whole"
 
 
 def test_host_vars_of_an_ipv6_node_apply_under_either_spelling(ansible: Ansible, tmp_path: Path) -> None:
@@ -101,7 +101,11 @@ def test_host_vars_of_an_ipv6_node_apply_under_either_spelling(ansible: Ansible,
         (place / "host_vars").mkdir(parents=True, exist_ok=True)
         (place / "host_vars" / name).write_text(text)
     file = write(inventory, {"web": static("chat@fd00::1")})
-    assert bare(evaluate(ansible, file, "web.chat@fd00--1", "[old, both, beside_playbook]")) == [1, "dashes", 2]
+    assert without_unsafe_marks(evaluate(ansible, file, "web.chat@fd00--1", "[old, both, beside_playbook]")) == [
+        1,
+        "dashes",
+        2,
+    ]
 
 
 def test_other_yaml_inventory_is_left_to_its_plugin(ansible: Ansible, tmp_path: Path) -> None:

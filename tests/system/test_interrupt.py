@@ -13,12 +13,12 @@ from typing import Any
 
 import pytest
 
-from tests.harness.ansible.background import SOON, run
+from tests.harness.ansible.background import EXIT_TIMEOUT, run
 from tests.harness.ansible.command import Ansible
 from tests.harness.dns.faults import faulty_nameserver, silence
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
-from tests.harness.erlang.clusters import heal, lost
-from tests.harness.exec.files import Files, shell
+from tests.harness.erlang.clusters import heal, lost_links
+from tests.harness.exec.files import FileCluster, shell
 from tests.harness.sources.gossip import LOOPBACK, flood, free_udp_port, is_open
 from tests.harness.waiting import wait_until
 
@@ -70,8 +70,8 @@ def test_interrupt_during_a_confirmation_prunes_nothing(
                 assert (running.result["changed"], running.result["pruned"]) == (False, [])
         assert "Traceback" not in output
         assert is_whole(nodes)
-        assert lost(nodes) == {}
-        wait_until(lambda: stray.names("nodes(hidden)") == frozenset(), SOON, "the connection to be closed")
+        assert lost_links(nodes) == {}
+        wait_until(lambda: stray.names("nodes(hidden)") == frozenset(), EXIT_TIMEOUT, "the connection to be closed")
         again = heal(staying)
         assert (again["changed"], again["converged"]) == (True, True)
 
@@ -86,7 +86,7 @@ def test_loop_stops_when_its_playbook_is_killed(ansible: Ansible, number: signal
             running.process.send_signal(number)
             running.ends()
         assert is_whole(nodes)
-        wait_until(lambda: nodes[0].names("nodes(hidden)") == frozenset(), SOON, "the connection to be closed")
+        wait_until(lambda: nodes[0].names("nodes(hidden)") == frozenset(), EXIT_TIMEOUT, "the connection to be closed")
 
 
 @both_ways
@@ -143,7 +143,7 @@ def test_interrupt_finishes_the_current_prune_and_starts_no_connect(
             assert left == [("left", name) for name in done]
             assert running.result["connected"] == []
         assert not newcomer.peers(), "the connect stage must not start"
-        assert lost(staying, but=[stray]) == {}
+        assert lost_links(staying, but=[stray]) == {}
         assert heal([*staying, newcomer], policy={"fence": True})["converged"]
 
 
@@ -151,7 +151,7 @@ def test_interrupt_finishes_the_current_prune_and_starts_no_connect(
 def test_interrupt_verifies_the_running_command_and_starts_no_other(
     ansible: Ansible, tmp_path: Path, packed: bool
 ) -> None:
-    files = Files(tmp_path, 4)
+    files = FileCluster(tmp_path, 4)
     started, go = tmp_path / "started", tmp_path / "go"
     connect = f'echo "$1" >>{started}; while ! [ -e {go} ]; do sleep 0.05; done; touch "$1" "$2"'
     both_ends = [f"{tmp_path}/{{observer}}/{{node}}", f"{tmp_path}/{{node}}/{{observer}}"]

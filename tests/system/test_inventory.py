@@ -11,7 +11,15 @@ from typing import Any
 import pytest
 
 from tests.harness.ansible.command import RUNNER, Ansible
-from tests.harness.ansible.inventories import TEMPLATE_TEXT, bare, evaluate, is_untrusted, listed, static, write
+from tests.harness.ansible.inventories import (
+    TEMPLATE_TEXT,
+    evaluate,
+    is_untrusted,
+    list_inventory,
+    static,
+    without_unsafe_marks,
+    write,
+)
 
 
 def test_topologies_and_their_nodes_are_hosts(ansible: Ansible, tmp_path: Path) -> None:
@@ -20,7 +28,7 @@ def test_topologies_and_their_nodes_are_hosts(ansible: Ansible, tmp_path: Path) 
     data = ansible.inventory(
         write(tmp_path, {"my-app": static("a@127.0.0.1", node, policy=policy, connect=["m", "f", []])})
     )
-    hostvars = bare(data["_meta"]["hostvars"])
+    hostvars = without_unsafe_marks(data["_meta"]["hostvars"])
     assert data["topologies"]["hosts"] == ["my-app"]
     assert data["cluster_my_app"]["hosts"] == ["my-app.a@127.0.0.1", "my-app.b@host"]
     assert hostvars["my-app"] == {
@@ -51,7 +59,7 @@ def test_topology_host_uses_the_playbook_interpreter_without_warnings(ansible: A
 
 @pytest.mark.parametrize("name", ["cluster.yml.bak", "app.cluster.json"])
 def test_file_without_a_yaml_suffix_is_ignored(ansible: Ansible, tmp_path: Path, name: str) -> None:
-    run, data = listed(ansible, write(tmp_path, {"chat": static("a@h")}, name))
+    run, data = list_inventory(ansible, write(tmp_path, {"chat": static("a@h")}, name))
     assert "topologies" not in data
 
 
@@ -99,16 +107,16 @@ def test_compose_groups_and_keyed_groups_work(ansible: Ansible, tmp_path: Path) 
     )
     assert data["up"]["hosts"] == data["state_ready"]["hosts"] == ["chat.a@h"]
     assert data["state_terminating"]["hosts"] == ["chat.b@h"]
-    assert bare(data["_meta"]["hostvars"]["chat.a@h"]["ansible_user"]) == "deploy"
+    assert without_unsafe_marks(data["_meta"]["hostvars"]["chat.a@h"]["ansible_user"]) == "deploy"
 
 
 def test_strict_error_affects_only_its_topology(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"one": static("a@h"), "two": static({"name": "b@h", "attributes": {"zone": "x"}})}
     compose = {"zone": "node_attributes.zone"}
     assert ansible.inventory(write(tmp_path, topologies, compose=compose))["cluster_two"]["hosts"] == ["two.b@h"]
-    run, data = listed(ansible, write(tmp_path, topologies, compose=compose, strict=True))
+    run, data = list_inventory(ansible, write(tmp_path, topologies, compose=compose, strict=True))
     assert "topology 'one': Could not set zone" in run.text
-    assert bare(data["_meta"]["hostvars"]["two.b@h"]["zone"]) == "x"
+    assert without_unsafe_marks(data["_meta"]["hostvars"]["two.b@h"]["zone"]) == "x"
 
 
 STRICT = {"strict": True, "compose": {"zone": "node_attributes.zone"}, "keyed_groups": [{"key": "node_state"}]}
@@ -122,7 +130,7 @@ def test_error_in_one_node_skips_all_nodes_of_its_topology(
     """A play on a third of a cluster would look like a play on the whole cluster."""
     in_a_zone = [{"name": f"{name}@h", "attributes": {"zone": "x"}} for name in "abc"]
     topologies = {"one": static(in_a_zone[0], "lost@h", in_a_zone[2]), "two": static(in_a_zone[1])}
-    run, data = listed(ansible, write(tmp_path, topologies, **options))
+    run, data = list_inventory(ansible, write(tmp_path, topologies, **options))
     assert "none of its nodes was added" in run.text
     assert data["cluster_two"]["hosts"] == ["two.b@h"]
     assert "cluster_one" not in data
@@ -132,7 +140,7 @@ def test_error_in_one_node_skips_all_nodes_of_its_topology(
 def test_failed_topology_keeps_a_group_from_another_inventory(ansible: Ansible, tmp_path: Path) -> None:
     (tmp_path / "a.ini").write_text("[cluster_one]\ndb ansible_host=127.0.0.9\n[cluster_one:vars]\nzone=eu\n")
     write(tmp_path, {"one": static("lost@h")}, "b.cluster.yml", **STRICT)
-    run, data = listed(ansible, tmp_path)
+    run, data = list_inventory(ansible, tmp_path)
     assert "none of its nodes was added" in run.text
     assert data["cluster_one"]["hosts"] == ["db"]
     assert data["_meta"]["hostvars"]["db"] == {"ansible_host": "127.0.0.9", "zone": "eu"}
@@ -160,7 +168,7 @@ def test_keyed_groups_accept_numbers_booleans_and_lists(ansible: Ansible, tmp_pa
 def test_invalid_keyed_group_skips_no_node(ansible: Ansible, tmp_path: Path) -> None:
     """Ansible raises this error even without ``strict``."""
     keyed_groups = [{"key": "node_name", "default_value": "x", "trailing_separator": False}, {"key": "node_state"}]
-    run, data = listed(ansible, write(tmp_path, {"chat": static("a@h", "b@h")}, keyed_groups=keyed_groups))
+    run, data = list_inventory(ansible, write(tmp_path, {"chat": static("a@h", "b@h")}, keyed_groups=keyed_groups))
     assert "topology 'chat': keyed_groups: key 'node_name': parameters are mutually exclusive" in run.text
     assert "; topology 'chat'" not in run.text  # the error is the same for both nodes, and is reported once
     assert data["cluster_chat"]["hosts"] == data["_ready"]["hosts"] == ["chat.a@h", "chat.b@h"]
@@ -170,7 +178,7 @@ def test_nodes_with_ipv6_can_be_named_in_patterns(ansible: Ansible, tmp_path: Pa
     """A colon separates host patterns, so it must not occur in a host name."""
     names = ["app@fd00::1", "app@fd00::2", "app@fe80::1%eth0", "db.example.test:7001"]
     file = write(tmp_path, {"chat": static(*names, "app@fd00--2")})
-    run, data = listed(ansible, file)
+    run, data = list_inventory(ansible, file)
     assert "node 'app@fd00--2' is skipped, because its host name 'chat.app@fd00--2'" in run.text
     hosts = ["chat.app@fd00--1", "chat.app@fd00--2", "chat.app@fe80--1%eth0", "chat.db.example.test-7001"]
     assert data["cluster_chat"]["hosts"] == hosts
@@ -214,7 +222,7 @@ def test_first_matching_filter_decides(ansible: Ansible, tmp_path: Path) -> None
     ],
 )
 def test_invalid_filter_is_an_error(ansible: Ansible, tmp_path: Path, filters: list[Any], expected: str) -> None:
-    run, data = listed(ansible, write(tmp_path, {"chat": static("a@h")}, filters=filters))
+    run, data = list_inventory(ansible, write(tmp_path, {"chat": static("a@h")}, filters=filters))
     assert expected in run.text
     assert "cluster_chat" not in data
 

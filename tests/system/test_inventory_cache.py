@@ -10,7 +10,16 @@ import os
 from pathlib import Path
 
 from tests.harness.ansible.command import Ansible
-from tests.harness.ansible.inventories import SECRET, TEMPLATE_TEXT, dns, evaluate, is_untrusted, listed, static, write
+from tests.harness.ansible.inventories import (
+    SECRET,
+    TEMPLATE_TEXT,
+    dns,
+    evaluate,
+    is_untrusted,
+    list_inventory,
+    static,
+    write,
+)
 from tests.harness.dns.faults import by_type, faulty_nameserver, rcode, records
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.kubernetes.double import any_kube_api, kube_api
@@ -49,7 +58,7 @@ def test_annotations_of_pods_are_never_templates(ansible: Ansible, tmp_path: Pat
 def test_a_partial_discovery_is_a_warning_and_not_cached(ansible: Ansible, tmp_path: Path) -> None:
     cache = _with_cache(ansible, tmp_path)
     with faulty_nameserver(by_type(A=records({"A": ["127.0.8.1"]}), AAAA=rcode("SERVFAIL"))) as server:
-        run, data = listed(ansible, write(tmp_path, {"web": dns(server)}))
+        run, data = list_inventory(ansible, write(tmp_path, {"web": dns(server)}))
     assert data["cluster_web"]["hosts"] == ["web.app@127.0.8.1"]
     assert "[WARNING]: topology 'web': the discovery is partial: " in run.text
     assert not any(names for _place, _directories, names in os.walk(cache))
@@ -113,7 +122,7 @@ def test_the_cache_holds_complete_discoveries_only_and_no_secret(ansible: Ansibl
         "chat": static("a@h", driver_config={"cookie": SECRET}),
         "kube": {"strategy": "kubernetes", "config": kubernetes},
     }
-    run, data = listed(ansible, write(tmp_path, topologies))
+    run, data = list_inventory(ansible, write(tmp_path, topologies))
     assert "topology 'kube': the discovery failed" in run.text
     assert SECRET not in run.output
     files = [Path(place) / name for place, _directories, names in os.walk(cache) for name in names]

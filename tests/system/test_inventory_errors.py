@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.inventory.nodes import DOCUMEN
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 
 from tests.harness.ansible.command import Ansible
-from tests.harness.ansible.inventories import SECRET, bare, dns, evaluate, listed, static, write
+from tests.harness.ansible.inventories import SECRET, dns, evaluate, list_inventory, static, without_unsafe_marks, write
 from tests.harness.dns.nameserver import nameserver
 from tests.harness.paths import ROOT
 
@@ -41,7 +41,7 @@ def test_an_invalid_topology_keeps_its_host_and_hides_no_other(
     ansible: Ansible, tmp_path: Path, broken: Any, expected: str
 ) -> None:
     topologies = {"a-broken-one": broken, "chat": static("a@h"), "zebra": static("b@h")}
-    run, data = listed(ansible, write(tmp_path, topologies))
+    run, data = list_inventory(ansible, write(tmp_path, topologies))
     assert data["topologies"]["hosts"] == sorted(topologies)
     assert data["cluster_chat"]["hosts"] == ["chat.a@h"]
     assert data["cluster_zebra"]["hosts"] == ["zebra.b@h"]
@@ -116,7 +116,7 @@ def test_every_failed_topology_is_reported(ansible: Ansible, tmp_path: Path) -> 
             "refused": dns(server, "app.elsewhere."),
             "odd": {"strategy": "odd"},
         }
-        run, data = listed(ansible, write(tmp_path, topologies))
+        run, data = list_inventory(ansible, write(tmp_path, topologies))
     for name in ("gone", "refused", "odd"):
         assert f"topology '{name}': " in run.text
     assert "topology 'good'" not in run.text
@@ -126,7 +126,9 @@ def test_every_failed_topology_is_reported(ansible: Ansible, tmp_path: Path) -> 
 
 
 def test_invalid_name_and_group_clash_are_reported(ansible: Ansible, tmp_path: Path) -> None:
-    run, data = listed(ansible, write(tmp_path, {"a b": static("a@h"), "x-y": static("b@h"), "x_y": static("c@h")}))
+    run, data = list_inventory(
+        ansible, write(tmp_path, {"a b": static("a@h"), "x-y": static("b@h"), "x_y": static("c@h")})
+    )
     assert "topology 'a b': the name must be" in run.text
     assert "topology 'x_y': its group name clashes with 'x-y'" in run.text
     assert data["cluster_x_y"]["hosts"] == ["x-y.b@h"]
@@ -136,7 +138,7 @@ def test_invalid_name_and_group_clash_are_reported(ansible: Ansible, tmp_path: P
 def test_reserved_or_invalid_name_affects_no_other_host(ansible: Ansible, tmp_path: Path, name: str) -> None:
     write(tmp_path, {name: static(), "chat": static("a@h"), "zebra": static()})
     (tmp_path / "hosts.yml").write_text("servers: {hosts: {h1: {}}}")
-    run, data = listed(ansible, tmp_path)
+    run, data = list_inventory(ansible, tmp_path)
     assert run.text.count(f"topology {name!r}: ") == run.text.count("topology '")
     assert f"topology {name!r}: the name must be" in run.text
     assert data["topologies"]["hosts"] == ["chat", "zebra"]
@@ -149,7 +151,7 @@ def test_reserved_or_invalid_name_affects_no_other_host(ansible: Ansible, tmp_pa
 def test_topology_cannot_have_the_name_of_a_group(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h"), "web": static("b@h"), "cluster_web": static("c@h")}, "m.cluster.yml")
     (tmp_path / "a.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
-    run, data = listed(ansible, tmp_path)
+    run, data = list_inventory(ansible, tmp_path)
     assert "topology 'chat': a group has the same name" in run.text
     assert "topology 'web': its group 'cluster_web' has the same name as a host" in run.text
     assert data["chat"]["hosts"] == ["h1", "h2"]
@@ -159,7 +161,7 @@ def test_topology_cannot_have_the_name_of_a_group(ansible: Ansible, tmp_path: Pa
 def test_later_group_inherits_no_variables_from_a_topology_of_the_same_name(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h", driver_config={"cookie": SECRET})}, "m.cluster.yml")
     (tmp_path / "z.yml").write_text("chat: {hosts: {h1: {}, h2: {}}}")
-    run, data = listed(ansible, tmp_path)
+    run, data = list_inventory(ansible, tmp_path)
     assert "Found both group and host with same name: chat" in run.text
     assert data["chat"]["hosts"] == ["h1", "h2"]
     assert set(data["_meta"]["hostvars"]) == {"chat", "chat.a@h"}
@@ -169,7 +171,7 @@ def test_later_group_inherits_no_variables_from_a_topology_of_the_same_name(ansi
 def test_a_host_of_another_inventory_does_not_become_a_topology(ansible: Ansible, tmp_path: Path) -> None:
     write(tmp_path, {"chat": static("a@h"), "web": static()})
     (tmp_path / "a.yml").write_text("servers: {hosts: {chat: {}}}\ntopologies: {hosts: {web: {}}}")
-    run, data = listed(ansible, tmp_path)
+    run, data = list_inventory(ansible, tmp_path)
     assert "topology 'chat': another inventory has a host" in run.text
     assert data["topologies"]["hosts"] == ["web"]
     assert set(data["_meta"]["hostvars"]) == {"web"}
@@ -183,13 +185,13 @@ def test_node_with_a_clashing_host_name_is_skipped(ansible: Ansible, tmp_path: P
     }
     write(tmp_path, topologies, "m.cluster.yml", compose={"copied": "node_name"})
     (tmp_path / "a.yml").write_text("a.group: {hosts: {h1: {}}}\nservers: {hosts: {a.server: {}}}")
-    run, data = listed(ansible, tmp_path)
+    run, data = list_inventory(ansible, tmp_path)
     for topology, node in (("a", "b"), ("a", "server"), ("a", "group"), ("a.b", "c"), ("127", "0.0.1")):
         assert f"topology {topology!r}: node {node!r} is skipped" in run.text
     assert data["cluster_a"]["hosts"] == ["a.b.c", "a.d"]
     assert data["cluster_a_b"]["hosts"] == ["a.b.e"]
     assert data["cluster_127"]["hosts"] == ["127.0.0.2"]
-    hostvars = bare(data["_meta"]["hostvars"])
+    hostvars = without_unsafe_marks(data["_meta"]["hostvars"])
     assert hostvars["a.b.c"]["copied"] == "b.c"
     assert hostvars["a.b"]["topology_strategy"] == "static"
     assert {"h1", "a.server", "127.0.0.1"}.isdisjoint(hostvars)

@@ -22,8 +22,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.clock import within
-from tests.harness.held import Held
 from tests.harness.kubernetes.double import KubeDouble, kube_api
+from tests.harness.leaks import ResourceSnapshot
 
 pytestmark = pytest.mark.double("a real cluster has no faults on demand")
 
@@ -152,11 +152,11 @@ def test_hanging_or_slow_server_costs_one_timeout(api: KubeDouble, fault: str) -
 
 
 def test_timed_out_request_leaks_no_thread_or_socket(api: KubeDouble) -> None:
-    before = Held()
+    before = ResourceSnapshot()
     api.drip()
     for _time in range(3):
         assert run_discovery(api, timeout=2).status == "failed"
-    before.await_given_back()
+    before.wait_until_released()
 
 
 def test_connection_closed_mid_response_fails_the_discovery(api: KubeDouble) -> None:

@@ -18,10 +18,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from tests.benchmarks.api import NAMESPACE, api, pods
 from tests.benchmarks.discover_pods import discovered
 from tests.benchmarks.raw_get import PAGE
-from tests.harness.held import Held
 from tests.harness.kubernetes.access import discover_pods, failure_reason
 from tests.harness.kubernetes.double import any_kube_api, kube_api
 from tests.harness.kubernetes.watching import WAIT_TIMEOUT, params_of
+from tests.harness.leaks import ResourceSnapshot
 from tests.harness.waiting import wait_until
 
 
@@ -61,7 +61,7 @@ def test_next_page_is_prefetched_and_aborted_with_the_list() -> None:
             wait_until(lambda: bool(cluster.faulted), WAIT_TIMEOUT, "the request for the second page")
             raise DiscoveryError("of no use")
 
-        held, config = Held(), source_of(params_of(cluster)).config
+        held, config = ResourceSnapshot(), source_of(params_of(cluster)).config
         with pytest.raises(DiscoveryError, match="of no use"):
             list_all(connect(config), config, ListRequest("pods", cluster.namespace, None, None, 1, 3600), take)
         held.await_threads()

@@ -20,9 +20,9 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import watch
 
 from tests.harness.clock import BUSY, within
-from tests.harness.held import Held, objects, sockets
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.watching import WAIT_TIMEOUT, api_with_a_pod, opened, params_of, requests, watching
+from tests.harness.leaks import ResourceSnapshot, objects, sockets
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.double("a real cluster cannot end a watch or compact a version on demand")
@@ -198,7 +198,7 @@ class TestResuming:
 class TestCleanup:
     @pytest.mark.parametrize("where", ["stream", "hang", "back-off", "handshake"])
     def test_cancelled_watch_stops_at_once_and_leaks_nothing(self, api: KubeDouble, where: str) -> None:
-        before = Held()
+        before = ResourceSnapshot()
         config = {}
         if where == "hang":
             api.hang(watch=True)
@@ -219,12 +219,12 @@ class TestCleanup:
             assert not record.task.get_loop().is_running()
             before.await_threads()
         if where != "hang":  # the double keeps its end of the connection open until it stops
-            before.await_given_back()
+            before.wait_until_released()
 
     def test_thousand_reconnects_leak_no_objects_sockets_or_threads(self, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(watch, "MIN_HEALTHY_SECONDS", 0)
         with kube_api(tls=False) as api:
-            before = Held()
+            before = ResourceSnapshot()
             api.answer(modified(1001), watch=True)
             with watching(params_of(api)) as record:
                 wait_until(lambda: len(api.requests) > 200, 100, "200 connections")
@@ -236,4 +236,4 @@ class TestCleanup:
                 assert sockets() - before.sockets < 100
                 assert threading.active_count() - before.threads < 10
                 assert record.lines == []
-            before.await_given_back()
+            before.wait_until_released()

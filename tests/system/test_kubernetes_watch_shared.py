@@ -13,9 +13,9 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.shared_watches import shared_watches
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.watch import Watch
 
-from tests.harness.held import Held
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.watching import PODS, WAIT_TIMEOUT, WatchRecord, params_of, requests, watching
+from tests.harness.leaks import ResourceSnapshot
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.double("a real cluster has no faults on demand, and does not count its watches")
@@ -36,7 +36,7 @@ def selecting(api: KubeDouble, stack: ExitStack, *names: str) -> list[WatchRecor
 
 
 def test_each_topology_is_notified_only_of_its_own_pods(api: KubeDouble) -> None:
-    held = Held()
+    held = ResourceSnapshot()
     with shared_watches(), ExitStack() as stack:
         chat, shop = selecting(api, stack, "chat", "shop")
         wait_until(lambda: api.watches == 1, WAIT_TIMEOUT, "one watch")

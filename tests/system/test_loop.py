@@ -17,13 +17,13 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.harness.ansible.background import HOW_IT_IS, MEMBERSHIP, events_in, run, run_playbook
+from tests.harness.ansible.background import MEMBERSHIP, STATUS_EVENTS, events_in, run, run_playbook
 from tests.harness.ansible.command import Ansible
 from tests.harness.dns.nameserver import Nameserver, nameserver
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole, join
-from tests.harness.erlang.clusters import lost
-from tests.harness.held import sockets
+from tests.harness.erlang.clusters import lost_links
 from tests.harness.kubernetes.double import kube_api
+from tests.harness.leaks import sockets
 from tests.harness.waiting import wait_until
 
 LONG = 300
@@ -98,7 +98,7 @@ def test_loop_follows_source_changes_and_failures_over_the_same_connections(
             server.set_addresses(QUERY, [node.address for node in nodes])
             events.expect(("joined", gone.name), ("recovered", None))
             assert is_whole(nodes)
-            assert lost([*staying, newcomer], but=[gone]) == {}
+            assert lost_links([*staying, newcomer], but=[gone]) == {}
             assert staying[0].names("nodes(hidden)") == ours
             expected = f"round_failed: discovery failed, so nothing was changed: DNS query {QUERY} A"
             assert running.shows(expected), running.output
@@ -108,7 +108,7 @@ def test_loop_follows_source_changes_and_failures_over_the_same_connections(
             result = running.result
         assert is_whole(nodes)
     assert "topology 'chat': interrupted" in result["msg"]
-    in_result = [(event["event"], event["node"]) for event in result["events"] if event["event"] not in HOW_IT_IS]
+    in_result = [(event["event"], event["node"]) for event in result["events"] if event["event"] not in STATUS_EVENTS]
     assert in_result == events.all
     assert (result["changed"], result["converged"], result["status"]) == (True, True, "complete"), json.dumps(result)
     assert COOKIE not in output

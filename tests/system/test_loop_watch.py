@@ -16,7 +16,7 @@ import pytest
 from tests.harness.ansible.background import Run, events_in, run
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
-from tests.harness.erlang.clusters import lost
+from tests.harness.erlang.clusters import lost_links
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.waiting import wait_until
 
@@ -81,7 +81,7 @@ def test_source_change_triggers_a_run_immediately(scenario: Scenario) -> None:
         wait_until(lambda: other.name in scenario.nodes[0].peers(), 30, "the newcomer")
         scenario.list_and_wait(staying)
         wait_until(lambda: not other.peers(), 30, "the unlisted node to leave")
-    assert lost(staying, but=[other]) == {}
+    assert lost_links(staying, but=[other]) == {}
     joined, left = ("joined", other.name), ("left", other.name)
     wait_until(
         lambda: [event[:2] for event in scenario.events][2:] == [joined, left] * 2, 30, f"events {scenario.events}"
@@ -100,7 +100,7 @@ def test_change_during_a_watch_outage_is_not_missed(scenario: Scenario) -> None:
     expected = "watch endpointslices in namespace 'prod': works again"
     wait_until(lambda: expected in [event[2] for event in scenario.events], 60, "the recovery event")
     wait_until(lambda: ("joined", scenario.nodes[3].name) in [event[:2] for event in scenario.events], 60, "the event")
-    assert lost(scenario.nodes) == {}
+    assert lost_links(scenario.nodes) == {}
 
 
 def test_failed_list_request_after_a_watch_event_prunes_nothing(scenario: Scenario) -> None:
@@ -110,4 +110,4 @@ def test_failed_list_request_after_a_watch_event_prunes_nothing(scenario: Scenar
     assert is_whole(scenario.nodes[:3])
     scenario.api.heal()
     scenario.list_and_wait(scenario.nodes)
-    assert lost(scenario.nodes) == {}
+    assert lost_links(scenario.nodes) == {}

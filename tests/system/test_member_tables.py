@@ -17,7 +17,7 @@ import pytest
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, is_whole, join, wait_whole
-from tests.harness.erlang.clusters import heal, lost, outcome, topology
+from tests.harness.erlang.clusters import heal, lost_links, run_once, topology
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, part, rabbits
 from tests.harness.loopback import loopback_addresses
 
@@ -51,7 +51,7 @@ def unharmed(nodes: Sequence[Rabbit]) -> bool:
     """One cluster, of which nobody lost anybody at any time."""
     everyone = {node.name for node in nodes}
     tables = all(node.members() == everyone and not node.partitions() for node in nodes)
-    return tables and is_whole(nodes) and lost(nodes) == {}
+    return tables and is_whole(nodes) and lost_links(nodes) == {}
 
 
 def needs_partitions(node: Rabbit) -> None:
@@ -71,7 +71,7 @@ def test_two_that_were_never_clustered_are_not_connected(strangers: list[Rabbit]
     assert len(result["islands"]) == 2
     assert not one.peers()
 
-    looked = outcome(topology([node.name for node in strangers], one.port), inspects=True)
+    looked = run_once(topology([node.name for node in strangers], one.port), inspects=True)
     assert [line["action"] for line in looked["plan"]] == ["refuse"]
     assert refused(looked) == refused(result)
 
@@ -135,7 +135,7 @@ def test_one_whose_global_sleeps_does_not_leave_to_rejoin(two: list[Rabbit]) -> 
             other.eval(prevents.format("false"))
         assert stays_as_it_is(result)
         assert refused(result) == {("connect", other.name, "unsteady")}
-        assert lost([*two, plain]) == {}
+        assert lost_links([*two, plain]) == {}
     wait_whole(two)
     for node in two:
         node.forget()
@@ -231,13 +231,13 @@ def test_nodes_with_a_mnesia_table_in_common_are_not_parted(tmp_path: Path) -> N
         # Stopped on one, it is still in the schema of the other.
         other.eval("mnesia:stop()")
         assert refused(heal([one, third])) == {("prune", other.name, "other_membership")}
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
         other.eval("sys:suspend(global_name_server)")
         result = heal(nodes, driver_config={"timeout": 3})
         other.eval("sys:resume(global_name_server)")
         assert refused(result) == {("connect", other.name, "unsteady")}
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
 
 
 def test_a_link_is_still_made_between_nodes_with_mnesia(tmp_path: Path) -> None:

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from tests.harness.ansible.command import PACKED, Ansible, result_of
+from tests.harness.ansible.command import AS_MODULE, Ansible, result_of
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
 
 MEMBERSHIP = "selfheal.cluster.membership"
@@ -52,7 +52,7 @@ def test_unconnected_nodes_are_joined_and_a_second_run_changes_nothing(ansible: 
         assert again["views"] == {name: [other for other in names if other != name] for name in names}
 
 
-@pytest.mark.parametrize("keywords", [{}, PACKED], ids=["in process", "as a module"])
+@pytest.mark.parametrize("keywords", [{}, AS_MODULE], ids=["in process", "as a module"])
 def test_fail_on_fails_the_task_and_keeps_the_result(ansible: Ansible, keywords: dict[str, Any]) -> None:
     def task(module: str, nodes: Sequence[Beam], *words: str) -> Any:
         tasks = [{module: topology(nodes, fail_on=words), **keywords}]

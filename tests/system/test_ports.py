@@ -18,7 +18,7 @@ from tests.harness.ansible.command import Ansible
 from tests.harness.ansible.inventories import static, write
 from tests.harness.dns.faults import faulty_nameserver, records
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beam, beams, epmd, join
-from tests.harness.erlang.clusters import outcome, topology
+from tests.harness.erlang.clusters import run_once, topology
 from tests.harness.etcd import etcds, hex_ids
 from tests.harness.etcd_runs import AT_ONCE, heal, refusals
 from tests.harness.loopback import free_port, loopback_addresses
@@ -114,13 +114,13 @@ def test_erlang_node_that_is_listed_with_its_port_is_reached_and_kept() -> None:
         join(nodes)
         listed = [f"{node.name}:{node.port}" for node in nodes]
         config = {"epmd_port": free_port(nodes[0].address)}
-        result = outcome(topology(listed, None, driver_config=config))
+        result = run_once(topology(listed, None, driver_config=config))
         assert (result["verdict"], result["islands"]) == ("whole", [sorted(node.name for node in nodes)])
         wrong = f"{nodes[2].name}:{free_port(nodes[2].address)}"
-        result = outcome(topology([*listed[:2], wrong], None, driver_config=config))
+        result = run_once(topology([*listed[:2], wrong], None, driver_config=config))
         assert (list(result["unreachable_nodes"]), result["pruned"]) == ([nodes[2].name], [])
-        assert outcome(topology([*listed[:2], wrong], nodes[0].port))["verdict"] == "whole"
-        result = outcome(topology(listed[:2], None, {"protect": [listed[2]]}, driver_config=config))
+        assert run_once(topology([*listed[:2], wrong], nodes[0].port))["verdict"] == "whole"
+        result = run_once(topology(listed[:2], None, {"protect": [listed[2]]}, driver_config=config))
         assert (result["unreachable_nodes"], result["pruned"]) == ({}, [])
         assert nodes[2].peers() == {node.name for node in nodes[:2]}
 
@@ -128,7 +128,7 @@ def test_erlang_node_that_is_listed_with_its_port_is_reached_and_kept() -> None:
 def _verdict_by_srv(node: Beam, port: int | None, epmd_port: int) -> str:
     with srv("_app", [(node.address, port)], node_basename=BASENAME) as source:
         wanted = topology_of({**source, "driver_config": {"cookie": COOKIE, "epmd_port": epmd_port}})
-        return str(outcome(wanted, inspects=True)["verdict"])
+        return str(run_once(wanted, inspects=True)["verdict"])
 
 
 def test_erlang_uses_the_port_of_a_record_only_without_epmd() -> None:

@@ -12,7 +12,7 @@ import ansible as ansible_core
 import pytest
 import yaml
 
-from tests.harness.ansible.command import PACKED, RUNNER, Ansible
+from tests.harness.ansible.command import AS_MODULE, RUNNER, Ansible
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
 from tests.harness.paths import ROOT
 
@@ -82,6 +82,6 @@ def test_each_private_name_has_a_fallback(ansible: Ansible, tmp_path: Path, rena
         assert "max_rounds: 0 is less than 1" in run.stdout
 
         read = {"selfheal.cluster.membership_info": {**chat, "driver_config": access}, "register": "found"}
-        tasks = [{**read, "failed_when": "not found.converged", **way} for way in ({}, PACKED)]
+        tasks = [{**read, "failed_when": "not found.converged", **way} for way in ({}, AS_MODULE)]
         run = ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}], "-vvv", **settings).ok()
         assert COOKIE not in run.output

@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
 from tests.harness.amqp import client
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, without_disk
 from tests.harness.erlang.rabbitmq_runs import AT_ONCE, heal, params, refusals
-from tests.harness.own_process import kill_in
+from tests.harness.own_process import kill_after
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
@@ -87,7 +87,7 @@ def test_a_take_off_that_was_killed_is_taken_up(rabbits: Rabbits, tmp_path: Path
         members = [*staying, emptied(lost, stack)]
         group = f"{{rabbitmq_metadata, '{staying[0].name}'}}"
         staying[0].eval(f"ra:remove_member({group}, {{rabbitmq_metadata, '{lost.name}'}})")
-        kill_in("rabbitmq.changes.Changes._remove_replicas", params(members), tmp_path)
+        kill_after("rabbitmq.changes.Changes._remove_replicas", params(members), tmp_path)
         assert staying[0].copies("orders") == {node.name for node in staying}
         result = heal(members, tmp_path)
         assert result["verdict"] == "whole", result["warnings"]

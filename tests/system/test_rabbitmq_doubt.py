@@ -21,7 +21,7 @@ from tests.harness.erlang.beam import COOKIE, beam, beams, epmd
 from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster, part, without_disk
 from tests.harness.erlang.rabbitmq_runs import AT_ONCE, LIVE, heal, params, refusals
 from tests.harness.loopback import free_port, loopback_addresses
-from tests.harness.own_process import begin, end, kill_in
+from tests.harness.own_process import kill_after, start_run, wait_for_result
 from tests.harness.waiting import wait_until
 
 
@@ -72,14 +72,14 @@ def test_a_partition_is_told_and_nobody_leaves(rabbits: Rabbits, tmp_path: Path)
 @pytest.mark.long
 def test_a_run_that_is_killed_after_any_change_is_taken_up_by_the_next(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
-        kill_in("rabbitmq.changes.Changes.make", params(nodes), tmp_path)
+        kill_after("rabbitmq.changes.Changes.make", params(nodes), tmp_path)
         assert len(nodes[0].members()) == 2
-        result = end(begin(params(nodes), tmp_path))
+        result = wait_for_result(start_run(params(nodes), tmp_path))
         assert result["verdict"] == "whole", result["warnings"]
         *staying, dead = nodes
         dead.kill()
-        kill_in("rabbitmq.changes.Changes.make", params(staying), tmp_path)
-        result = end(begin(params(staying), tmp_path))
+        kill_after("rabbitmq.changes.Changes.make", params(staying), tmp_path)
+        result = wait_for_result(start_run(params(staying), tmp_path))
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
 
 
@@ -96,10 +96,10 @@ def test_a_member_gets_its_copies_back_though_runs_are_killed_meanwhile(rabbits:
         members = [*staying, without_disk(lost, stack)]
         everyone = {node.name for node in members}
         for killed_in in ("_remove_replicas", "_join_cluster"):
-            kill_in(f"rabbitmq.changes.Changes.{killed_in}", params(members), tmp_path)
+            kill_after(f"rabbitmq.changes.Changes.{killed_in}", params(members), tmp_path)
             assert staying[0].copies("orders") == everyone - {lost.name}
         assert staying[0].members() == everyone
-        result = end(begin(params(members), tmp_path))
+        result = wait_for_result(start_run(params(members), tmp_path))
         assert result["verdict"] == "whole", result["warnings"]
         assert staying[0].copies("orders") == everyone
         assert staying[0].copies("shared by two") == {staying[0].name, lost.name}
@@ -113,12 +113,12 @@ def test_a_live_member_goes_wholly_though_the_run_is_killed_meanwhile(rabbits: R
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
-        run = begin(params(staying, policy=LIVE), tmp_path)
+        run = start_run(params(staying, policy=LIVE), tmp_path)
         wait_until(lambda: leaving.eval("rabbit:is_running()") == "false", 60, "it to stop")
         run.kill()
         run.communicate()
         wait_until(lambda: leaving.name not in staying[0].members(), 60, "it to be forgotten")
-        result = end(begin(params(staying, policy=LIVE), tmp_path))
+        result = wait_for_result(start_run(params(staying, policy=LIVE), tmp_path))
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
         leaving.start_app()
         assert leaving.members() == {leaving.name}
@@ -127,9 +127,9 @@ def test_a_live_member_goes_wholly_though_the_run_is_killed_meanwhile(rabbits: R
 @pytest.mark.long
 def test_two_runs_without_a_common_memory_make_one_cluster(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
-        runs = [begin(params(nodes), tmp_path / name) for name in ("here", "there")]
+        runs = [start_run(params(nodes), tmp_path / name) for name in ("here", "there")]
         for run in runs:
-            end(run)
+            wait_for_result(run)
         result = heal(nodes, tmp_path / "here")
         assert result["verdict"] == "whole", result["warnings"]
         assert all(node.members() == {one.name for one in nodes} for node in nodes)

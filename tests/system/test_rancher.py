@@ -17,9 +17,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.regis
 from tests.harness.ansible.command import Ansible
 from tests.harness.clock import within
 from tests.harness.erlang.beam import BASENAME, COOKIE, beams, is_whole, write_cookie
-from tests.harness.erlang.clusters import forget, lost
-from tests.harness.held import Held
+from tests.harness.erlang.clusters import clear_link_events, lost_links
 from tests.harness.http_service import Fault, dripping, endless, raw, silence, status
+from tests.harness.leaks import ResourceSnapshot
 from tests.harness.loopback import free_port
 from tests.harness.sources.rancher import Metadata, container, rancher_metadata
 
@@ -118,7 +118,7 @@ def test_invalid_response_fails_the_discovery(fault: Fault, reason: str) -> None
     ],
 )
 def test_slow_response_times_out_and_leaves_no_thread(fault: Fault) -> None:
-    before = Held()
+    before = ResourceSnapshot()
     with rancher_metadata(ADDRESSES) as metadata:
         metadata.fault = fault
         with within(0.3):
@@ -175,13 +175,13 @@ def test_mesh_follows_the_containers_and_survives_metadata_failures(ansible: Ans
 
         retired, *members = nodes
         metadata.containers = [container(number, node.address) for number, node in enumerate(members, 2)]
-        forget(nodes)
+        clear_link_events(nodes)
         result = converge()
         assert ({action["node"] for action in result["pruned"]}, result["converged"]) == ({retired.name}, True), result
         assert is_whole(members)
-        assert lost(members, but=[retired]) == {}
+        assert lost_links(members, but=[retired]) == {}
 
-        forget(nodes)
+        clear_link_events(nodes)
         for fault in (status(404), status(200, b'{"containers": []}')):
             metadata.fault = fault
             result = converge()
@@ -191,5 +191,5 @@ def test_mesh_follows_the_containers_and_survives_metadata_failures(ansible: Ans
         metadata.containers[1].update(ips=None, primary_ip=None)
         result = converge()
         assert (result["status"], result["pruned"]) == ("partial", []), result
-        assert lost(nodes) == {}
+        assert lost_links(nodes) == {}
         assert is_whole(members)

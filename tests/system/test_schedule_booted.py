@@ -18,7 +18,7 @@ from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beams, is_whole
 from tests.harness.kubernetes.double import kube_api
 from tests.harness.schedule.booted import ANSIBLE_PLAYBOOK, Booted, Control, booted
 from tests.harness.schedule.machine import AS_NOBODY
-from tests.harness.schedule.role import Role, changed, of_nodes
+from tests.harness.schedule.role import Role, changed, topology_of_nodes
 from tests.harness.waiting import wait_until
 
 UNIT = "selfheal.service"
@@ -114,7 +114,7 @@ def assert_secret_is_private(host: Booted, cookie: str = COOKIE) -> None:
 
 
 def test_a_timer_heals_every_few_seconds(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
-    schedule.inventory(chat=of_nodes(nodes))
+    schedule.inventory(chat=topology_of_nodes(nodes))
     assert changed(schedule.apply("--check", "--diff", schedule_interval=0.5)) > 0
     assert_removed(host)
     assert changed(schedule.apply(schedule_interval=0.5)) > 0
@@ -142,11 +142,11 @@ def test_a_timer_heals_every_few_seconds(schedule: Role, host: Booted, nodes: li
 
 
 def test_next_role_run_activates_what_an_interrupted_run_wrote(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
-    schedule.inventory(chat=of_nodes(nodes[:1]))
+    schedule.inventory(chat=topology_of_nodes(nodes[:1]))
     schedule.apply(schedule_interval=LONG).ok()
     # Write everything but start nothing, like an interrupted run
     written = {"schedule_systemd_start": False}
-    schedule.inventory(chat=of_nodes(nodes))
+    schedule.inventory(chat=topology_of_nodes(nodes))
     schedule.apply(schedule_interval=0.5, **written).ok()
     assert changed(schedule.apply(schedule_interval=0.5)) == 1, "only the restart is a change"
     wait(host, lambda: is_whole(nodes), "a whole mesh")
@@ -161,12 +161,16 @@ def test_next_role_run_activates_what_an_interrupted_run_wrote(schedule: Role, h
 
 
 def test_a_run_that_fails_or_hangs_is_followed_by_another(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
-    chat = {**of_nodes(nodes), "strategy": "erlang_hosts", "config": {"file": "/nowhere", "node_basename": BASENAME}}
+    chat = {
+        **topology_of_nodes(nodes),
+        "strategy": "erlang_hosts",
+        "config": {"file": "/nowhere", "node_basename": BASENAME},
+    }
     schedule.inventory(chat=chat)
     schedule.apply(schedule_interval=1).ok()
     wait(host, lambda: unit_properties(host)["Result"] == "exit-code", "a failed run")
     assert host.run("systemctl", "is-failed", UNIT).stdout.strip() == "failed"
-    schedule.inventory(chat=of_nodes(nodes))
+    schedule.inventory(chat=topology_of_nodes(nodes))
     schedule.apply(schedule_interval=1, schedule_deadline=1).ok()
     wait(host, lambda: unit_properties(host)["Result"] == "timeout", "a run to time out")
     schedule.apply(schedule_interval=1).ok()
@@ -175,7 +179,7 @@ def test_a_run_that_fails_or_hangs_is_followed_by_another(schedule: Role, host: 
 
 
 def test_a_loop_heals_at_once_until_it_is_stopped(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
-    schedule.inventory(chat=of_nodes(nodes))
+    schedule.inventory(chat=topology_of_nodes(nodes))
     loop = {"schedule_loop": True, "schedule_interval": 0.5}
     assert changed(schedule.apply(**loop)) > 0
     wait(host, lambda: is_whole(nodes), "a whole mesh")
@@ -215,7 +219,7 @@ def test_a_loop_that_watches_follows_the_source_and_a_new_secret(schedule: Role,
             "node_basename": BASENAME,
             "selector": "app=chat",
         }
-        schedule.inventory(chat={**of_nodes(nodes), "strategy": "kubernetes", "config": of_api})
+        schedule.inventory(chat={**topology_of_nodes(nodes), "strategy": "kubernetes", "config": of_api})
         kubeconfig = self_contained(Path(api.kubeconfig(tmp_path / "config")))
         wrong = {"CHAT_COOKIE": "another-cookie", "CHAT_KUBECONFIG": kubeconfig}
         schedule.apply(**loop, schedule_secrets=wrong).ok()

@@ -15,7 +15,7 @@ import pytest
 from tests.harness.dns.faults import faulty_nameserver, silence
 from tests.harness.erlang.beam import COOKIE, beams, is_whole
 from tests.harness.schedule.machine import AS_NOBODY, Machine
-from tests.harness.schedule.role import SECRET, Scheduler, changed, of_nodes, scheduler
+from tests.harness.schedule.role import SECRET, Scheduler, changed, scheduler, topology_of_nodes
 from tests.harness.waiting import wait_until
 
 CONFIG_DIR = "/etc/selfheal/selfheal"
@@ -53,7 +53,7 @@ def cron(host: Machine) -> Iterator[subprocess.Popen[str]]:
 @pytest.mark.extended
 def test_cron_job_heals_the_cluster(schedule: Scheduler) -> None:
     with beams(3) as nodes:
-        schedule.inventory(chat=of_nodes(nodes))
+        schedule.inventory(chat=topology_of_nodes(nodes))
         schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}).ok()
         with cron(schedule.host) as process:
             wait_until(lambda: is_whole(nodes) or process.poll() is not None, 60 + TIMEOUT, "cron to heal the mesh")

@@ -16,7 +16,7 @@ import pytest
 
 from tests.harness.erlang.beam import COOKIE, beams, is_whole, wait_whole
 from tests.harness.schedule.machine import Machine
-from tests.harness.schedule.role import SECRET, Scheduler, Service, changed, of_nodes, scheduler
+from tests.harness.schedule.role import SECRET, Scheduler, Service, changed, scheduler, topology_of_nodes
 from tests.harness.waiting import wait_until
 
 UNITS = "/etc/systemd/system"
@@ -105,7 +105,7 @@ def test_schedule_goes_from_timer_to_loop_and_is_removed_without_leftovers(sched
 @pytest.mark.long
 def test_timer_service_heals_as_an_unprivileged_user(schedule: Scheduler) -> None:
     with beams(3) as nodes:
-        schedule.inventory(chat=of_nodes(nodes))
+        schedule.inventory(chat=topology_of_nodes(nodes))
         schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}).ok()
         process = Service(schedule.host, "selfheal").start()
         output = process.communicate(timeout=TIMEOUT)[0]
@@ -118,7 +118,7 @@ def test_timer_service_heals_as_an_unprivileged_user(schedule: Scheduler) -> Non
 @pytest.mark.long
 def test_loop_service_keeps_healing_and_stops_on_sigterm(schedule: Scheduler) -> None:
     with beams(3) as nodes:
-        schedule.inventory(chat=of_nodes(nodes))
+        schedule.inventory(chat=topology_of_nodes(nodes))
         loop = {"schedule_loop": True, "schedule_interval": 0.5}
         # schedule_watch is meant for other topologies, and must not break one that cannot be watched
         schedule.apply(schedule_secrets={"CHAT_COOKIE": COOKIE}, **loop, schedule_watch=True).ok()

@@ -17,11 +17,11 @@ from typing import Any
 
 import pytest
 
-from tests.harness.ansible.command import PACKED, Ansible
+from tests.harness.ansible.command import AS_MODULE, Ansible
 from tests.harness.certificates import CertificateAuthority
 from tests.harness.erlang.beam import BASENAME, Beam, beams, is_whole
 from tests.harness.kubernetes.double import KubeDouble, kube_api
-from tests.harness.sources.gossip import LOOPBACK, all_send, free_udp_port
+from tests.harness.sources.gossip import LOOPBACK, all_heartbeats, free_udp_port
 
 NODES_INFO = "selfheal.cluster.nodes_info"
 MEMBERSHIP_INFO = "selfheal.cluster.membership_info"
@@ -157,7 +157,7 @@ def scenario(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scenario]:
         yield Scenario(directory, nodes, api, cookie)
 
 
-@pytest.mark.parametrize("way", [pytest.param({}, id="in process"), pytest.param(PACKED, id="as modules")])
+@pytest.mark.parametrize("way", [pytest.param({}, id="in process"), pytest.param(AS_MODULE, id="as modules")])
 def test_modules_do_not_leak_secrets(scenario: Scenario, way: dict[str, Any]) -> None:
     static = {"strategy": "static", "config": {"nodes": [node.name for node in scenario.nodes]}}
     port = scenario.nodes[0].port
@@ -190,7 +190,10 @@ def test_modules_do_not_leak_secrets(scenario: Scenario, way: dict[str, Any]) ->
         "tasks": [*tasks, {"ansible.builtin.debug": {"msg": everything}}],
         **way,
     }
-    with scenario.watched_processes(), all_send(scenario.nodes, scenario.gossip_port, secret=scenario.gossip_secret):
+    with (
+        scenario.watched_processes(),
+        all_heartbeats(scenario.nodes, scenario.gossip_port, secret=scenario.gossip_secret),
+    ):
         run = scenario.ansible.playbook([play], "-vvvv", "--diff").ok()
     assert is_whole(scenario.nodes)
     assert len([line for line in run.results if "msg" in line["result"]]) == len(bad) + 1
@@ -204,7 +207,10 @@ def test_playbook_and_inventory_do_not_leak_secrets(scenario: Scenario) -> None:
     )
     heard, unheard = ({**chat, **scenario.gossip(secret)} for secret in ("gossip_secret", "other_gossip_secret"))
     file = scenario.inventory(chat=chat, broken=broken, heard=heard, unheard=unheard)
-    with scenario.watched_processes(), all_send(scenario.nodes, scenario.gossip_port, secret=scenario.gossip_secret):
+    with (
+        scenario.watched_processes(),
+        all_heartbeats(scenario.nodes, scenario.gossip_port, secret=scenario.gossip_secret),
+    ):
         run = scenario.ansible.playbook("selfheal.cluster.converge", "-i", file, "-vvvv", "--diff")
     assert run.code != 0
     assert is_whole(scenario.nodes)

@@ -23,7 +23,7 @@ from .._model.options import (
     Source,
     Topology,
     check_known,
-    check_own,
+    check_option_names,
 )
 from .._model.reasons import VERDICTS
 from .._model.suggestions import did_you_mean
@@ -64,7 +64,9 @@ def source_of(params: Mapping[str, Any]) -> Source:
     options = strategies.options_of(strategy)
     config = _with_defaults("config", strategy, options, params.get("config") or {})
     _check_ranges("config", options, config)
-    return Source(params.get("topology") or "default", strategy, options.together(config), options.authoritative)
+    return Source(
+        params.get("topology") or "default", strategy, options.check_combination(config), options.authoritative
+    )
 
 
 def topology_of(params: Mapping[str, Any]) -> Topology:
@@ -80,7 +82,7 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     check_known("driver", driver, drivers.NAMES)
     options = drivers.options_of(driver)
     driver_config = _with_defaults("driver_config", driver, options, params.get("driver_config") or {})
-    check_taken(f"driver {driver!r}", options, params)
+    check_supported(f"driver {driver!r}", options, params)
     _check_ranges("driver_config", options, driver_config)
     overridden = options.check_nodes(driver_config, _checked_nodes(driver, options, source))
     options.check_source(driver_config, source.strategy, strategy_options)
@@ -141,7 +143,7 @@ def _with_defaults(path: str, chosen: str, options: Options, given: Mapping[str,
     :raises OptionError: an option is unknown, missing, cannot be parsed, or is not one of its choices.
     """
     values = {key: value for key, value in given.items() if value is not None}
-    check_own(path, chosen, options, values)
+    check_option_names(path, chosen, options, values)
     for key, option in options.options.items():
         if option.required and key not in values:
             raise OptionError(f"{path}.{key}", f"is required by {chosen!r}")
@@ -215,7 +217,7 @@ def _check_address(option: str, node: Node, has_address: bool, is_erlang: bool) 
         raise OptionError(option, f"the host in {node.name!r} {problem}: write the node as {example}")
 
 
-def check_taken(driver: str, options: DriverOptions, params: Mapping[str, Any]) -> None:
+def check_supported(driver: str, options: DriverOptions, params: Mapping[str, Any]) -> None:
     """Reject the options that the driver does not support, or that cannot be combined.
 
     :param driver: the driver's name as messages show it.
@@ -223,10 +225,10 @@ def check_taken(driver: str, options: DriverOptions, params: Mapping[str, Any]) 
     :raises OptionError: the topology sets such an option.
     """
     for word in _OPTIONAL_FEATURES:
-        if word not in options.takes and _value_at(word, params) is not None:
-            choices = ", ".join(map(_path, options.takes)) or "no option of this kind"
+        if word not in options.supported and _value_at(word, params) is not None:
+            choices = ", ".join(map(_path, options.supported)) or "no option of this kind"
             raise OptionError(_path(word), f"is not supported by {driver} (which supports {choices}). Remove it")
-    for reason, without in options.instead.items():
+    for reason, without in options.conflicts.items():
         value = _unless_builtin(options, reason, _value_at(reason, params))
         for word in without if value is not None else ():
             if _value_at(word, params) is not None:
@@ -248,4 +250,4 @@ def _path(word: str) -> str:
 
 def _unless_builtin(options: DriverOptions, key: str, value: Any) -> Any:
     """Return the value, or None if it only spells out the driver's built-in behaviour."""
-    return None if key in options.own_way and value == options.own_way[key] else value
+    return None if key in options.builtin_calls and value == options.builtin_calls[key] else value

@@ -48,7 +48,7 @@ Report = Callable[[Action, Outcome], None]
 Problems = Mapping[Action, Optional[str]]
 """For each action the reason why it failed, or None if it is done."""
 _ALWAYS_QUERIED = 64
-NOT_ASKED = Unreachable(
+NOT_QUERIED = Unreachable(
     "the node was not queried, because the members list too many nodes that the source does not", phase="none"
 )
 
@@ -115,7 +115,7 @@ def report_problems(problems: Problems, report: Report) -> None:
         report(action, Done() if problem is None else Failed(problem))
 
 
-def most_undesired(desired: int) -> int:
+def max_undesired_queries(desired: int) -> int:
     """Return how many undesired members are queried at most. A longer list of peers is not credible.
 
     :param desired: the number of nodes that discovery lists.

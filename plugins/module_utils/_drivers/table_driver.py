@@ -19,7 +19,7 @@ from dataclasses import replace
 from functools import partial
 from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, NamedTuple, Optional, Sequence, Union
 
-from .._io.net import addresses_of
+from .._io.net import resolve_host
 from .._model.endpoints import endpoint_in
 from .._model.errors import ClusterError, UnreachableError
 from .._model.member_table import DEAD, MemberTable
@@ -29,9 +29,9 @@ from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import PRUNE, Action, Stage
 from .._rules.tables.voting import Table
 from .base import Driver, Report
-from .common.atomic import changed
+from .common.atomic import apply_and_report
 from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, host_of, is_foreign, main_list
-from .common.polling import settled, until
+from .common.polling import observe_until_settled, until
 
 _POLL = 0.5
 _RETRY_POLL = 0.25
@@ -72,14 +72,15 @@ class Retry(NamedTuple):
 class TableDriver(Driver, Generic[R]):
     """The base of table drivers. ``R`` is the type of a member's report.
 
-    ``system``: the name that users see. ``leads``: whether the cluster needs a leader. ``table``: the newest table.
+    ``system``: the name that users see. ``needs_leader``: whether the cluster needs a leader.
+    ``table``: the newest table.
 
     :param timeout: seconds after which ``read_member`` gives up.
     :param lost: the ids of members whose data is gone, according to the user.
     """
 
     system: str
-    leads = True
+    needs_leader = True
 
     _rules: Table
 
@@ -177,14 +178,14 @@ class TableDriver(Driver, Generic[R]):
         }
         snapshot = replace(snapshot, ports=ports, silent=places)
         wanted = {node.name for node in desired if node.state != TERMINATING}
-        table = self.annotate(snapshot.table(self.system, wanted, self.leads), snapshot)
+        table = self.annotate(snapshot.table(self.system, wanted, self.needs_leader), snapshot)
         blank = {name: (nodes[name], report) for name, report in strangers.items() if report.blank}
         self.remember(main.members, {**blank, **{snapshot.names[number]: one for number, one in responding.items()}})
         for entry in table.entries:
-            if entry.state == DEAD and entry.todo and entry.name in unreachable:
+            if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
                 why = unreachable[entry.name]
-                unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.todo}")
-        unreachable.update((name, Unreachable(why)) for name, why in table.strangers.items())
+                unreachable[entry.name] = replace(why, reason=f"{why.reason}. {entry.start_instructions}")
+        unreachable.update((name, Unreachable(why)) for name, why in table.foreign_nodes.items())
         for name, other in snapshot.aliases.items():
             unreachable[name] = Unreachable(_LISTED_TWICE.format(other), answers_as=other)
         return Observation(snapshot.views(table), unreachable, table)
@@ -200,11 +201,11 @@ class TableDriver(Driver, Generic[R]):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await settled(lambda: self._observe(desired, in_scope), done, _POLL)
+        return await observe_until_settled(lambda: self._observe(desired, in_scope), done, _POLL)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
         for action in stage:
-            await changed(action, partial(self._change, action, desired), report)
+            await apply_and_report(action, partial(self._change, action, desired), report)
 
     def start_run(self) -> None:
         self._timed_out.clear()
@@ -239,7 +240,7 @@ class TableDriver(Driver, Generic[R]):
             if not table or now() > deadline:
                 return observation
             problems = {entry.id for entry in table.entries if entry.peer_problem}
-            if (table.agrees or table.tolerance < 0) and problems <= self._peer_problems_seen:
+            if (table.can_commit or table.tolerance < 0) and problems <= self._peer_problems_seen:
                 return observation
             self._peer_problems_seen |= problems
             await asyncio.sleep(_POLL)
@@ -253,7 +254,7 @@ class TableDriver(Driver, Generic[R]):
         try:
             return await self.read_member(node)
         except UnreachableError as error:
-            why = Unreachable(error.reason, error.silent, error.answers_as, error.hopeless, error.phase)
+            why = Unreachable(error.reason, error.silent, error.answers_as, error.is_down, error.phase)
             why = replace(why, refused=error.refused, lacks_quorum=error.lacks_quorum)
         # Skipping the member is safe: only the other members' current reports can make it count as dead.
         if now() - start >= 0.9 * self.timeout:
@@ -310,7 +311,7 @@ class TableDriver(Driver, Generic[R]):
 
         async def resolve(host: str) -> tuple[str, frozenset[str]]:
             try:
-                return host, frozenset(address.ip for address in await addresses_of(host, deadline, UnreachableError))
+                return host, frozenset(address.ip for address in await resolve_host(host, deadline, UnreachableError))
             except UnreachableError:
                 return host, frozenset()
 

@@ -103,7 +103,7 @@ def _prune_problem(action: Action, problem: Optional[str], seen: Observation, go
     return None
 
 
-def observation_of(views: Any, unreachable: Any, down: Any, desired: Sequence[Node]) -> Observation:
+def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence[Node]) -> Observation:
     """Build an observation from the variables that the tasks set. A desired node in no variable is unreachable.
 
     :param views: the peers of each observer.

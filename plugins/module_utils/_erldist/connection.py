@@ -9,12 +9,21 @@ import asyncio
 import errno
 from typing import Any, Optional, Sequence, cast
 
-from .._io.net import Address, DeadlinePassed, Dial, addresses_of, before, dial, literal, shared_out
+from .._io.net import (
+    Address,
+    DeadlinePassed,
+    Dial,
+    await_until,
+    dial,
+    parse_ip_literal,
+    resolve_host,
+    with_shared_deadline,
+)
 from .._model.errors import UnreachableError
 from . import epmd
 from .calls import CallBatch, CallResult, PendingCalls, RemoteCall
 from .decoder import MAX_BYTES
-from .errors import CallTimeout, ConnectionLost, EpmdUnreachable, GarbledAnswer, NodeUnreachable, TlsFailed
+from .errors import CallTimeout, ConnectionLost, EpmdUnreachable, NodeUnreachable, ProtocolError, TlsFailed
 from .handshake import Handshake
 from .terms import TermError
 from .tls_session import Tls, TlsStream
@@ -89,12 +98,14 @@ class NodeConnection(asyncio.Protocol):
         if not (short_name and at and host):
             raise NodeUnreachable(f"{name!r} is not a node name such as 'app@10.0.0.1'")
         kind = EpmdUnreachable if port is None else NodeUnreachable
-        addresses = await addresses_of(address or host, deadline, lambda problem: kind(f"{name}: {problem}"))
-        addresses = list(dict.fromkeys([*addresses, *filter(None, map(literal, others))])) if others else addresses
+        addresses = await resolve_host(address or host, deadline, lambda problem: kind(f"{name}: {problem}"))
+        addresses = (
+            list(dict.fromkeys([*addresses, *filter(None, map(parse_ip_literal, others))])) if others else addresses
+        )
         failure: UnreachableError = kind(f"{name}: host {address or host!r} has no address")
-        for target, address_deadline in shared_out(addresses, deadline):
+        for target, address_deadline in with_shared_deadline(addresses, deadline):
             try:
-                member_port = port or await epmd.port_of(name, target, epmd_port, address_deadline, dial)
+                member_port = port or await epmd.look_up_port(name, target, epmd_port, address_deadline, dial)
                 where = f"{name} ({target.text(member_port)})"
                 stream = TlsStream(tls, host, where) if tls else None
                 connection = cls(name, where, cookie, own_name, first, stream)
@@ -110,12 +121,12 @@ class NodeConnection(asyncio.Protocol):
         except OSError as error:
             refused = error.errno == errno.ECONNREFUSED
             text = f"{self._where} did not accept the connection: {error.strerror or error}"
-            raise NodeUnreachable(text, hopeless=refused) from None
+            raise NodeUnreachable(text, is_down=refused) from None
         except DeadlinePassed:
             raise NodeUnreachable(f"{self._where} did not accept the connection within {timeout:g} s") from None
         try:
             await self._loop.create_connection(lambda: self, sock=sock)
-            await before(deadline, self._ready)
+            await await_until(deadline, self._ready)
         except DeadlinePassed:
             self._fail(self._handshake_timeout(timeout))
             raise cast(UnreachableError, self._close_reason) from None
@@ -160,7 +171,7 @@ class NodeConnection(asyncio.Protocol):
     async def _wait_for_results(self, batch: CallBatch, calls: PendingCalls, timeout: float) -> list[CallResult]:
         received_before = self._bytes_received
         try:
-            return list(await before(self._loop.time() + timeout, batch.future))
+            return list(await await_until(self._loop.time() + timeout, batch.future))
         except DeadlinePassed:
             texts = ", ".join(call.text for call in batch.calls)
             raise self._timeout_error(f"answer {texts}", timeout, received_before) from None
@@ -205,7 +216,7 @@ class NodeConnection(asyncio.Protocol):
         except UnreachableError as error:
             self._fail(error)
         except TermError as error:
-            self._fail(GarbledAnswer(f"{self._where} sent an invalid message: {error}"))
+            self._fail(ProtocolError(f"{self._where} sent an invalid message: {error}"))
 
     def _decrypt(self, tls: TlsStream, data: bytes) -> bytes:
         """Decrypt received bytes and advance the TLS handshake. On a TLS error, fail the connection and return b''."""
@@ -233,8 +244,8 @@ class NodeConnection(asyncio.Protocol):
             if not self._tls and not self._calls and self._buffer.startswith(_TLS_ALERT):
                 raise TlsFailed(f"{self._where} requires TLS: set driver_config.tls")
             if self._buffer.startswith(_AMQP):
-                raise GarbledAnswer(f"{self._where} is an AMQP port: use the node's Erlang distribution port instead")
-            raise GarbledAnswer(f"{self._where} sent a message of {size} bytes, but the limit is {limit}")
+                raise ProtocolError(f"{self._where} is an AMQP port: use the node's Erlang distribution port instead")
+            raise ProtocolError(f"{self._where} sent a message of {size} bytes, but the limit is {limit}")
         if len(self._buffer) < header + size:
             return None
         frame = bytes(self._buffer[header : header + size])

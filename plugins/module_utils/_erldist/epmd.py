@@ -10,8 +10,8 @@ import errno
 import re
 from typing import Callable, Optional
 
-from .._io.net import Address, DeadlinePassed, Dial, addresses_of, before, dial, shared_out
-from .errors import EpmdUnreachable, GarbledAnswer, NotRegistered
+from .._io.net import Address, DeadlinePassed, Dial, await_until, dial, resolve_host, with_shared_deadline
+from .errors import EpmdUnreachable, NotRegistered, ProtocolError
 
 _NAMES_REQUEST = b"\x00\x01\x6e"
 _PORT2_REQ = 122
@@ -21,14 +21,14 @@ _MAX_NAMES_RESPONSE = 1024 * 1024
 _NAME_LINE = re.compile(r"name (\S+) at port ([0-9]{1,5})")
 
 
-async def port_of(node: str, address: Address, epmd_port: int, deadline: float, dial: Dial = dial) -> int:
+async def look_up_port(node: str, address: Address, epmd_port: int, deadline: float, dial: Dial = dial) -> int:
     """Look up the distribution port of a node in epmd.
 
     :param node: the full node name. epmd registers only the part before the first ``@``.
     :param deadline: a time on the event loop's clock.
     :raises EpmdUnreachable: epmd refused or dropped the connection, or did not respond in time.
     :raises NotRegistered: the node is not registered with epmd.
-    :raises GarbledAnswer: the service on that port is not epmd.
+    :raises ProtocolError: the service on that port is not epmd.
     """
     where = f"epmd for {node} on {address.text(epmd_port)}"
     name = node.partition("@")[0].encode()
@@ -42,7 +42,7 @@ async def port_of(node: str, address: Address, epmd_port: int, deadline: float, 
         )
     port = _parse_port(response, name)
     if not port:
-        raise GarbledAnswer(
+        raise ProtocolError(
             f"{where} sent an invalid response, so the service is not epmd: check driver_config.epmd_port"
         )
     return port
@@ -53,11 +53,13 @@ async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, in
 
     :param timeout: seconds for the whole operation.
     :raises EpmdUnreachable: the host does not resolve, or epmd did not finish its response in time.
-    :raises GarbledAnswer: the service on that port is not epmd, or the response is truncated.
+    :raises ProtocolError: the service on that port is not epmd, or the response is truncated.
     """
     deadline = asyncio.get_running_loop().time() + timeout
     failure = EpmdUnreachable(f"host {host!r} has no address")
-    for address, address_deadline in shared_out(await addresses_of(host, deadline, EpmdUnreachable), deadline):
+    for address, address_deadline in with_shared_deadline(
+        await resolve_host(host, deadline, EpmdUnreachable), deadline
+    ):
         where = f"epmd on {address.text(epmd_port)}"
         try:
             response = await _query(
@@ -68,7 +70,7 @@ async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, in
             continue
         found = _parse_names(response)
         if found is None:
-            raise GarbledAnswer(
+            raise ProtocolError(
                 f"{where} sent an invalid response: the service is not epmd, or the response is truncated"
             )
         return found
@@ -126,13 +128,13 @@ async def _query(
         sock = await dial(address, epmd_port, deadline)
     except OSError as error:
         refused = error.errno == errno.ECONNREFUSED
-        raise EpmdUnreachable(f"cannot connect to {where}: {error.strerror or error}", hopeless=refused) from None
+        raise EpmdUnreachable(f"cannot connect to {where}: {error.strerror or error}", is_down=refused) from None
     except DeadlinePassed:
         raise EpmdUnreachable(f"cannot connect to {where}: the connection timed out") from None
     loop, response = asyncio.get_running_loop(), b""
     try:
-        await before(deadline, loop.sock_sendall(sock, request))
-        while data := await before(deadline, loop.sock_recv(sock, 65536)):
+        await await_until(deadline, loop.sock_sendall(sock, request))
+        while data := await await_until(deadline, loop.sock_recv(sock, 65536)):
             response += data
             if len(response) > limit or (is_complete and is_complete(response)):
                 break

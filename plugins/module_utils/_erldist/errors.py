@@ -22,7 +22,7 @@ class EpmdUnreachable(UnreachableError):
 class NotRegistered(UnreachableError):
     """epmd responds, but the node is not registered with it."""
 
-    hopeless = True
+    is_down = True
     phase = PORT
 
 
@@ -47,17 +47,17 @@ class NameInUse(HandshakeRefused):
 class WrongNode(UnreachableError):
     """The node at the address has a different name than expected."""
 
-    hopeless = True
+    is_down = True
 
 
 class CookieRejected(UnreachableError):
     """The node's cookie differs from the cluster's cookie that the driver uses."""
 
-    hopeless = True
+    is_down = True
     phase = COOKIE
 
 
-class GarbledAnswer(UnreachableError):
+class ProtocolError(UnreachableError):
     """The peer violated the protocol, or its message exceeds our size limits."""
 
 

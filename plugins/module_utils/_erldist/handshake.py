@@ -18,7 +18,7 @@ import sys
 from typing import Any, Optional
 
 from .._model.errors import UnreachableError
-from .errors import ConnectionLost, CookieRejected, GarbledAnswer, HandshakeRefused, NameInUse, WrongNode
+from .errors import ConnectionLost, CookieRejected, HandshakeRefused, NameInUse, ProtocolError, WrongNode
 
 
 class _Capability(enum.IntEnum):
@@ -151,8 +151,8 @@ class Handshake:
             "node's cookie"
         )
 
-    def _protocol_error(self, got: str) -> GarbledAnswer:
-        return GarbledAnswer(
+    def _protocol_error(self, got: str) -> ProtocolError:
+        return ProtocolError(
             f"{self._where} does not use the Erlang distribution protocol of OTP 25 to 28 (it sent {got}):"
             " check address and port"
         )

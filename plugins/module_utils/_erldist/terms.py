@@ -98,7 +98,7 @@ def charlist(text: str) -> list[int]:
     return [ord(character) for character in text]
 
 
-def names_in(answer: Any, query: str) -> frozenset[str]:
+def parse_node_names(answer: Any, query: str) -> frozenset[str]:
     """Return the node names in a term.
 
     :param query: the query that returned the term, for messages.

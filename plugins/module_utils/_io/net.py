@@ -34,7 +34,7 @@ class Address:
         return f"[{self.ip}]:{port}" if self.family == socket.AF_INET6 else f"{self.ip}:{port}"
 
 
-async def before(deadline: float, work: Awaitable[Any]) -> Any:
+async def await_until(deadline: float, work: Awaitable[Any]) -> Any:
     """Await ``work`` and return its result; at the deadline, cancel it and raise DeadlinePassed.
 
     Unlike ``asyncio.wait_for``, this never loses a cancellation, and does not mistake a TimeoutError raised by ``work``
@@ -51,24 +51,24 @@ async def before(deadline: float, work: Awaitable[Any]) -> Any:
             await asyncio.wait([future])  # the loop has to release a socket before the caller closes it
 
 
-async def addresses_of(host: str, deadline: float, error: Callable[[str], UnreachableError]) -> list[Address]:
+async def resolve_host(host: str, deadline: float, error: Callable[[str], UnreachableError]) -> list[Address]:
     """Resolve a host name to its addresses, in the resolver's order. An IP address resolves to itself.
 
     :param error: builds the exception from a description of the problem.
     :raises UnreachableError: the name has no address, or the resolver timed out.
     """
-    address = literal(host)
+    address = parse_ip_literal(host)
     if address:
         return [address]
     try:
-        return list(await before(deadline, to_thread(lambda: _resolve(host))))
+        return list(await await_until(deadline, to_thread(lambda: _resolve(host))))
     except DeadlinePassed:
         raise error(f"host {host!r}: DNS resolution timed out") from None
     except OSError as failure:
         raise error(f"host {host!r} has no address: {failure.strerror or failure}") from None
 
 
-def shared_out(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[Address, float]]:
+def with_shared_deadline(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[Address, float]]:
     """Yield each address with a deadline that gives it an equal share of the remaining time.
 
     An address that drops all packets then leaves time to try the next address.
@@ -78,7 +78,7 @@ def shared_out(addresses: Sequence[Address], deadline: float) -> Iterator[tuple[
         yield address, now() + (deadline - now()) / (len(addresses) - index)
 
 
-def literal(host: str) -> Optional[Address]:
+def parse_ip_literal(host: str) -> Optional[Address]:
     """Parse ``host`` as an IP address; return None if it is a host name."""
     try:
         socket.inet_pton(socket.AF_INET, host)
@@ -120,7 +120,7 @@ async def dial(address: Address, port: int, deadline: float) -> socket.socket:
         sock.setblocking(False)
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         sockaddr = (address.ip, port, *address.flow_and_scope)
-        await before(deadline, asyncio.get_running_loop().sock_connect(sock, sockaddr))
+        await await_until(deadline, asyncio.get_running_loop().sock_connect(sock, sockaddr))
     except BaseException as error:
         sock.close()
         if isinstance(error, OSError) and error.errno:  # asyncio's message names the address, not the cause

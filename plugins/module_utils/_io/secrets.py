@@ -18,7 +18,7 @@ MASK = "********"
 
 def mask(value: Any, secrets: Collection[str]) -> Any:
     """Return a copy of ``value`` with the secrets masked in every string. Dictionary keys are not masked."""
-    texts = {text for secret in secrets if secret for text in spellings_of(secret)}
+    texts = {text for secret in secrets if secret for text in secret_variants(secret)}
     # Longest first, because one secret may contain another.
     return _masked(value, sorted(texts, key=len, reverse=True))
 
@@ -35,7 +35,7 @@ def _masked(value: Any, secrets: Collection[str]) -> Any:
     return value
 
 
-def spellings_of(secret: str) -> list[str]:
+def secret_variants(secret: str) -> list[str]:
     """Return the secret stripped of surrounding whitespace, followed by the unstripped secret if that differs.
 
     Editors and ``ansible-vault`` add a trailing newline, but the cluster may have been given the secret with that same
@@ -44,6 +44,6 @@ def spellings_of(secret: str) -> list[str]:
     return list(dict.fromkeys((secret.strip() or secret, secret)))
 
 
-def may_be_misread(secret: str) -> bool:
+def may_be_altered_by_yaml(secret: str) -> bool:
     """Return True if the secret looks like a number or a boolean, which YAML may have altered if it was unquoted."""
     return re.fullmatch(r"-?(?:[0-9]+(?:\.[0-9]+)?(?:e[+-][0-9]+)?|inf|nan)|True|False", secret) is not None

@@ -25,7 +25,7 @@ def in_a_thread(function: Callable[[], T]) -> Future[T]:
     return future
 
 
-def within(seconds: float, function: Callable[[], T], abort: Callable[[], None]) -> T:
+def run_with_timeout(seconds: float, function: Callable[[], T], abort: Callable[[], None]) -> T:
     """Run ``function`` in a thread and wait at most ``seconds`` for its result.
 
     A socket timeout is not enough: it does not limit a DNS lookup, a handshake, or a server that trickles bytes.

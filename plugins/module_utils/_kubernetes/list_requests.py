@@ -20,7 +20,7 @@ from functools import partial
 from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
 from urllib.parse import urlencode
 
-from .._io.threads import in_a_thread, within
+from .._io.threads import in_a_thread, run_with_timeout
 from .._model.errors import ClusterError, DiscoveryError, OptionError
 from .auth import ApiConnection
 from .credential_plugin import forget_tokens
@@ -223,7 +223,7 @@ def _get_once(
                 raise
         return request()
 
-    return within(
+    return run_with_timeout(
         listing.timeout, retry_if_dropped if shared_connection.was_idle else request, shared_connection.abortable.abort
     )
 

@@ -48,7 +48,7 @@ def is_pod_name(name: Any) -> bool:
     return isinstance(name, str) and len(name) <= 253 and _POD_NAME.fullmatch(name) is not None
 
 
-def trace_of(host: str, mode: str, cluster_domain: str) -> Optional[PodClue]:
+def pod_clue_of(host: str, mode: str, cluster_domain: str) -> Optional[PodClue]:
     """Extract the pod's name or IP address from a node's host name; return None if the name does not fit ``mode``.
 
     :param host: the part of a node's name after the ``@``; untrusted.
@@ -67,7 +67,7 @@ def trace_of(host: str, mode: str, cluster_domain: str) -> Optional[PodClue]:
     return PodClue(pod_name=match[1], namespace=match[2]) if match else None
 
 
-def pod_with(connection: ApiConnection, ip: str, namespaces: list[str], timeout: float) -> Optional[Pod]:
+def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], timeout: float) -> Optional[Pod]:
     """Find a pod that has this IP address and has not finished.
 
     Pods with the same address, such as host-network pods, share one network, so any of them can forward a port.

@@ -25,7 +25,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
-from .._io.net import Address, DeadlinePassed, addresses_of, dial, shared_out
+from .._io.net import Address, DeadlinePassed, dial, resolve_host, with_shared_deadline
 from .._io.text import one_line
 from .._io.threads import to_thread
 from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
 CLOSE_TIMEOUT = 1.0
 """Seconds for the peer's closing handshake of a WebSocket."""
-NOT_READY = "timed out getting the credentials and the address of the API server"
+CREDENTIALS_TIMED_OUT = "timed out getting the credentials and the address of the API server"
 _MAX_MESSAGE = 1 << 20
 
 # The websockets library logs the headers, and one of them is the token. This logger discards everything.
@@ -49,7 +49,7 @@ _silent_logger.propagate = False
 _silent_logger.setLevel(logging.CRITICAL + 1)
 
 
-def require_library() -> None:
+def require_websockets() -> None:
     """Raise MissingLibraryError unless websockets 15 or newer is installed."""
     try:
         from websockets.asyncio import client
@@ -79,12 +79,12 @@ class ApiServer:
         try:
             connection = await asyncio.wait_for(connecting, _time_left(deadline))
         except asyncio.TimeoutError:
-            raise PortForwardError(NOT_READY) from None
+            raise PortForwardError(CREDENTIALS_TIMED_OUT) from None
         except ClusterError as error:
             raise PortForwardError(str(error)) from None
         proxy = _proxy(connection)
         host = urlsplit(connection.host).hostname or ""
-        return cls(connection, proxy, [] if proxy else await addresses_of(host, deadline, _unresolved))
+        return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, _unresolved))
 
     async def websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         """Open the WebSocket that forwards one port of a pod. Nothing is read from it yet.
@@ -118,7 +118,7 @@ class ApiServer:
             problem = "a SOCKS proxy requires the Python library python-socks[asyncio], which is missing"
         except InvalidProxy:
             problem = "the proxy set in the kubeconfig or the environment cannot be used for WebSockets"
-        raise PortForwardError(f"port-forward to {pod}: {problem}", hopeless=is_gone)
+        raise PortForwardError(f"port-forward to {pod}: {problem}", is_down=is_gone)
 
     async def _connect(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         from websockets.typing import Subprotocol
@@ -148,7 +148,7 @@ class ApiServer:
         url = urlsplit(self.connection.host)
         port = url.port or (443 if self.connection.tls else 80)
         failure: Exception = OSError("it has no address")
-        for address, address_deadline in shared_out(self.addresses, deadline):
+        for address, address_deadline in with_shared_deadline(self.addresses, deadline):
             try:
                 return await dial(address, port, address_deadline)
             except (OSError, DeadlinePassed) as error:

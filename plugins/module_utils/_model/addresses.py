@@ -98,12 +98,12 @@ def _is_plain_ipv6(text: str) -> bool:
     return colons <= 6 if "::" in text else colons == 7
 
 
-def same_text(host: str) -> str:
+def normalize_host(host: str) -> str:
     """Normalise a host: RFC 5952 for an address, and lower case (RFC 4343) without a final dot for a name."""
-    return same_address(host.lower().rstrip("."))
+    return normalize_address(host.lower().rstrip("."))
 
 
-def same_address(text: str) -> str:
+def normalize_address(text: str) -> str:
     """Normalise an address, and return any other text unchanged."""
     if not _MAY_BE_ADDRESS(text):
         return text
@@ -114,7 +114,7 @@ def same_address(text: str) -> str:
         return text
 
 
-def why_no_host(ip: Ip) -> Optional[str]:
+def why_unusable(ip: Ip) -> Optional[str]:
     """Return why no host can be reached at an address, or None if the address is usable."""
     version, number = ip
     if version == 6 and not _has_prefix(number, _MAPPED):
@@ -132,10 +132,10 @@ def usable(texts: Sequence[str]) -> Sequence[str]:
     """Return the addresses at which a host can be reached."""
     if not any(map(_MAY_BE_UNUSABLE, texts)):
         return texts
-    return [text for text in texts if why_no_host(ip_of(text)) is None]
+    return [text for text in texts if why_unusable(ip_of(text)) is None]
 
 
-def stands_for(number: int, prefixes: Sequence[Prefix] = ()) -> Iterator[int]:
+def embedded_ipv4(number: int, prefixes: Sequence[Prefix] = ()) -> Iterator[int]:
     """Yield the IPv4 addresses that an IPv6 address may represent.
 
     IPv4-mapped addresses (RFC 4291 section 2.5.5.2) and addresses in a NAT64 prefix (RFC 6052) belong to no host.
@@ -149,12 +149,12 @@ def stands_for(number: int, prefixes: Sequence[Prefix] = ()) -> Iterator[int]:
     yield from (_embedded(number, prefix.length) for prefix in prefixes if _has_prefix(number, prefix))
 
 
-def may_stand_for(number: int) -> Sequence[int]:
+def possible_embedded_ipv4(number: int) -> Sequence[int]:
     """Return the IPv4 addresses that an IPv6 address would represent under each prefix length of RFC 6052."""
     return [_embedded(number, length) for length in _PREFIX_LENGTHS]
 
 
-def prefixes_in(synthesized: Iterable[str]) -> list[Prefix]:
+def nat64_prefixes(synthesized: Iterable[str]) -> list[Prefix]:
     """Determine the network's NAT64 prefixes.
 
     :param synthesized: the AAAA records of ``ipv4only.arpa``, which has none of its own (RFC 7050 section 3).

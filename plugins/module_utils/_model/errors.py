@@ -44,26 +44,26 @@ class UnreachableError(ClusterError):
 
     ``silent``: the member accepted the connection but did not respond.
     ``answers_as``: the name of a different node that answered at the member's address.
-    ``hopeless``: the other members cannot reach the member either.
+    ``is_down``: the other members cannot reach the member either.
     ``phase``: the driver phase that failed. Empty means the last phase.
     ``refused``: the member's host refused the connection.
     ``lacks_quorum``: the member is running, and cannot be queried because it has no quorum.
     """
 
-    hopeless = False
+    is_down = False
     phase = ""
     refused = False
     lacks_quorum = False
 
     def __init__(
-        self, reason: str, silent: bool = False, answers_as: Optional[str] = None, hopeless: Optional[bool] = None
+        self, reason: str, silent: bool = False, answers_as: Optional[str] = None, is_down: Optional[bool] = None
     ) -> None:
         super().__init__(reason)
         self.reason = reason
         self.silent = silent
         self.answers_as = answers_as
-        if hopeless is not None:
-            self.hopeless = hopeless
+        if is_down is not None:
+            self.is_down = is_down
 
 
 class PortForwardError(UnreachableError):

@@ -64,7 +64,7 @@ def missing_inside_islands(views: Mapping[str, View], among: Collection[str]) ->
     return missing
 
 
-def cover(missing: Mapping[str, Collection[str]]) -> tuple[str, ...]:
+def vertex_cover(missing: Mapping[str, Collection[str]]) -> tuple[str, ...]:
     """Return a greedy vertex cover of the missing links, starting with the node that lacks the most."""
     left = {name: set(peers) for name, peers in missing.items()}
     chosen = []

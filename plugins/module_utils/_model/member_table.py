@@ -49,11 +49,11 @@ class Entry(NamedTuple):
     ``names``: all of the member's names. ``scope`` and ``protect`` match any of them.
     ``voter``: whether the member has a vote.
     ``may_be``: an unreachable desired node that could be this member.
-    ``todo``: instructions for starting an UNSTARTED or DEAD member. ``start`` has its start options as environment
-    variables.
-    ``ours``: whether an earlier run added the member.
+    ``start_instructions``: how to start an UNSTARTED or DEAD member. ``start`` has its start options as
+    environment variables.
+    ``added_by_run``: whether an earlier run added the member.
     ``why``: why a SILENT member is not known to be dead.
-    ``only``: the data that no other member holds, such as ``queue:shop/orders``.
+    ``sole_replicas``: the data that no other member holds, such as ``queue:shop/orders``.
     ``lost``: whether the user has declared that the member's data is gone.
     ``to_remove``: a sentence on how the user can remove the member.
     ``peer_problem``: set if the member responds but the other members cannot reach it, with advice.
@@ -66,11 +66,11 @@ class Entry(NamedTuple):
     names: tuple[str, ...] = ()
     voter: bool = True
     may_be: Optional[str] = None
-    todo: str = ""
-    ours: bool = False
+    start_instructions: str = ""
+    added_by_run: bool = False
     start: tuple[tuple[str, str], ...] = ()
     why: str = "a majority of voters has not reported it as down"
-    only: tuple[str, ...] = ()
+    sole_replicas: tuple[str, ...] = ()
     lost: bool = False
     to_remove: str = ""
     peer_problem: str = ""
@@ -102,13 +102,13 @@ class MemberTable:
     """The member table of one cluster.
 
     ``leader``: the leader's name, or None if there is no leader.
-    ``doubt``: why the table may be wrong or must not be changed now. Empty if a request has passed through the
+    ``blocker``: why the table may be wrong or must not be changed now. Empty if a request has passed through the
     replicated log and all members report the same table.
     ``missing``: the desired nodes that are not members yet.
-    ``strangers``: the missing nodes that belong to another cluster, each with a description and advice.
-    ``leads``: whether the system needs a leader.
-    ``parted``: whether the cause of ``doubt`` is a partition.
-    ``lacking``: the members that still need replicas.
+    ``foreign_nodes``: the missing nodes that belong to another cluster, each with a description and advice.
+    ``needs_leader``: whether the system needs a leader.
+    ``is_partitioned``: whether the cause of ``blocker`` is a partition.
+    ``needs_replicas``: the members that still need replicas.
     ``joinable``: the responding nodes that would lose nothing by joining.
     ``barred``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
     ``faults``: why the cluster tolerates fewer failures than its size suggests. They block no change.
@@ -122,12 +122,12 @@ class MemberTable:
     system: str
     entries: tuple[Entry, ...]
     leader: Optional[str] = None
-    doubt: str = ""
+    blocker: str = ""
     missing: frozenset[str] = frozenset()
-    strangers: Mapping[str, str] = field(default_factory=dict)
-    leads: bool = True
-    parted: bool = False
-    lacking: frozenset[str] = frozenset()
+    foreign_nodes: Mapping[str, str] = field(default_factory=dict)
+    needs_leader: bool = True
+    is_partitioned: bool = False
+    needs_replicas: frozenset[str] = frozenset()
     joinable: frozenset[str] = frozenset()
     barred: Mapping[str, tuple[Reason, str]] = field(default_factory=dict)
     faults: tuple[str, ...] = ()
@@ -137,7 +137,7 @@ class MemberTable:
     details: Mapping[str, Details] = field(default_factory=dict, compare=False)
 
     def role_of(self, entry: Entry) -> Role:
-        if not self.leads:
+        if not self.needs_leader:
             return Role.MEMBER
         if entry.name == self.leader:
             return Role.LEADER
@@ -162,9 +162,9 @@ class MemberTable:
         return frozenset(entry.name for entry in self.entries if entry.state == RUNS)
 
     @property
-    def agrees(self) -> bool:
+    def can_commit(self) -> bool:
         """Whether the cluster can commit a change: it has a leader, or a quorum if the system has no leader."""
-        return self.leader is not None if self.leads else self.tolerance >= 0
+        return self.leader is not None if self.needs_leader else self.tolerance >= 0
 
     @property
     def quorum(self) -> int:

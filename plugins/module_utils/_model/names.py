@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Any, Optional
 
-from .addresses import canonical, same_text
+from .addresses import canonical, normalize_host
 from .errors import OptionError
 
 _BASENAME = re.compile(r"[A-Za-z0-9_-]+")
@@ -55,7 +55,7 @@ def loose_name(name: str) -> str:
         host = host[1:-1]
     if _DOTTED_NUMBERS.fullmatch(host):
         host = re.sub(r"\b0+(?=[0-9])", "", host)
-    return f"{base.lower()}{at}{same_text(host)}"
+    return f"{base.lower()}{at}{normalize_host(host)}"
 
 
 def is_basename(text: Any) -> bool:

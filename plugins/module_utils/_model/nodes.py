@@ -58,7 +58,7 @@ class Node(NamedTuple):
         return {key: value for key, value in found.items() if value or key not in PORT_DETAILS}
 
 
-class Answered(NamedTuple):
+class SourceAnswer(NamedTuple):
     """One answer from a source that may be cached, such as DNS.
 
     ``question``, ``server``: the query, and the server that answered it.
@@ -93,7 +93,7 @@ class Discovery:
     reasons: tuple[str, ...] = ()
     authoritative: bool = True
     ttl: Optional[float] = None
-    answers: tuple[Answered, ...] = ()
+    answers: tuple[SourceAnswer, ...] = ()
     still_running: frozenset[str] = frozenset()
     samples: bool = False
     notes: tuple[str, ...] = ()

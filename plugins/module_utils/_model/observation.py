@@ -12,7 +12,7 @@ from typing import AbstractSet, Mapping, Optional
 
 from .member_table import MemberTable, TableReport
 
-DISAGREE = "disagree about which members exist and are running"
+DISAGREEMENT_TEXT = "disagree about which members exist and are running"
 
 
 @dataclass(frozen=True)
@@ -25,7 +25,7 @@ class View:
     ``hidden``: the observer is not part of the transitive mesh, so each of its links must be made separately.
     ``rejoined``: another run recently made the observer leave and rejoin.
     ``holds``: the names of the observer's data that a connect would delete.
-    ``rare``: ``(member, data name)`` pairs for data that is not replicated to all members.
+    ``partly_replicated``: ``(member, data name)`` pairs for data that is not replicated to all members.
     ``table``: the observer's own member table, or None if links determine membership.
     ``busy``: the name of the observer's membership process if it does not respond. ``synced`` is then empty.
     """
@@ -38,7 +38,7 @@ class View:
     hidden: bool = False
     rejoined: bool = False
     holds: frozenset[str] = frozenset()
-    rare: frozenset[tuple[str, str]] = frozenset()
+    partly_replicated: frozenset[tuple[str, str]] = frozenset()
     table: Optional[TableReport] = None
     busy: str = ""
 
@@ -53,7 +53,7 @@ class Unreachable:
 
     ``silent``: the node accepted the connection but never responded, so it would not respond to a member either.
     ``answers_as``: the name of a different node that answered at this address.
-    ``hopeless``: no member can reach the node either, for example because it is not running.
+    ``is_down``: no member can reach the node either, for example because it is not running.
     ``phase``: the driver phase that failed. Empty means the last phase.
     ``refused``: the node's host refused the connection.
     ``lacks_quorum``: the node is running, and cannot be queried because it has no quorum.
@@ -62,7 +62,7 @@ class Unreachable:
     reason: str
     silent: bool = False
     answers_as: Optional[str] = None
-    hopeless: bool = False
+    is_down: bool = False
     phase: str = ""
     refused: bool = False
     lacks_quorum: bool = False
@@ -120,7 +120,7 @@ class Observation:
         return reported_by
 
     @cached_property
-    def parted(self) -> Mapping[str, str]:
+    def disagreeing(self) -> Mapping[str, str]:
         """Maps each member to the first other member, by name, that disagrees with it on which members exist and run.
 
         This applies to systems in which each member lists all others. A member with an empty list is ignored, because
@@ -137,7 +137,7 @@ class Observation:
     @cached_property
     def disagreement(self) -> Optional[str]:
         """A message that names the first two members that disagree, or None."""
-        return " and ".join(min(self.parted.items())) + f" {DISAGREE}" if self.parted else None
+        return " and ".join(min(self.disagreeing.items())) + f" {DISAGREEMENT_TEXT}" if self.disagreeing else None
 
     @staticmethod
     def _disagree(one: View, other: View) -> bool:
@@ -146,11 +146,11 @@ class Observation:
         both_run = other.observer in one.linked and one.observer in other.linked
         return not both_run or one.peers | {one.observer} != other.peers | {other.observer}
 
-    def with_ours(self, ids: AbstractSet[str]) -> Observation:
+    def with_added_members(self, ids: AbstractSet[str]) -> Observation:
         """Return a copy in which the members with these IDs are marked as added by an earlier run."""
         if not self.member_table or not ids:
             return self
-        entries = tuple(entry._replace(ours=entry.id in ids) for entry in self.member_table.entries)
+        entries = tuple(entry._replace(added_by_run=entry.id in ids) for entry in self.member_table.entries)
         return replace(self, member_table=replace(self.member_table, entries=entries))
 
     @cached_property

@@ -101,7 +101,7 @@ class Options:
         return {name: value for name, value in values.items() if name in self.options}
 
 
-def as_given(config: dict[str, Any]) -> dict[str, Any]:
+def unchanged_config(config: dict[str, Any]) -> dict[str, Any]:
     """Return the config unchanged. This is the default for a strategy without cross-option checks."""
     return config
 
@@ -136,25 +136,25 @@ class StrategyOptions(Options):
     """The options of a strategy, and the capabilities of its source.
 
     ``source``: the options that identify the source, as opposed to connection settings and credentials.
-    ``together``: checks the rules that span several options, and returns ``config`` with derived values filled in.
+    ``check_combination``: checks the rules that span several options, and returns ``config`` with derived values.
     ``authoritative``: the source can list every node, so a node missing from a complete answer may be pruned.
     ``watchable``: the source pushes changes, so it does not have to be polled.
     ``has_ttl``: answers have a time to live.
     ``samples``: a complete answer may be a random subset of the nodes.
     ``lacks_not_ready``: a complete answer omits members that are running but not ready.
-    ``has_witness``: returns whether a confirming discovery queries a cross-check; see ``Discovery.still_running``.
-    ``asks_kubernetes``: ``config`` describes a Kubernetes API server, which can forward ports to the nodes.
+    ``has_cross_check``: returns whether a confirming discovery queries a cross-check; see ``Discovery.still_running``.
+    ``uses_kubernetes_api``: ``config`` describes a Kubernetes API server, which can forward ports to the nodes.
     """
 
     source: tuple[str, ...] = ()
-    together: Callable[[dict[str, Any]], dict[str, Any]] = as_given
+    check_combination: Callable[[dict[str, Any]], dict[str, Any]] = unchanged_config
     authoritative: bool = True
     watchable: bool = False
     has_ttl: bool = False
     samples: bool = False
     lacks_not_ready: bool = False
-    has_witness: Callable[[Mapping[str, Any]], bool] = never
-    asks_kubernetes: bool = False
+    has_cross_check: Callable[[Mapping[str, Any]], bool] = never
+    uses_kubernetes_api: bool = False
 
     @property
     def may_lack_live(self) -> bool:
@@ -167,11 +167,11 @@ class DriverOptions(Options):
     """The options and capabilities of a driver.
 
     ``erlang_names``: every node name must have the form ``<base>@<host>``.
-    ``takes``: the entries of CALLS and FENCE that the driver supports. Setting any other is an error.
+    ``supported``: the entries of CALLS and FENCE that the driver supports. Setting any other is an error.
     ``policy``: the driver-specific policy keys that the driver uses. Setting any other causes a warning.
-    ``instead``: maps an option to the options, including those in ``takes``, that cannot be combined with it.
+    ``conflicts``: maps an option to the options, including those in ``supported``, that cannot be combined with it.
     ``other_driver``: a legacy option whose value selects a different driver.
-    ``own_way``: values of CALLS that spell out the built-in behaviour, and are treated as unset.
+    ``builtin_calls``: values of CALLS that spell out the built-in behaviour, and are treated as unset.
     ``keeps_table``: the cluster keeps a member table, which determines membership.
     ``check_source``: receives ``driver_config`` and the strategy's name and options, and raises :class:`OptionError` if
     they are incompatible.
@@ -180,11 +180,11 @@ class DriverOptions(Options):
     """
 
     erlang_names: bool = False
-    takes: tuple[str, ...] = ()
+    supported: tuple[str, ...] = ()
     policy: tuple[str, ...] = ()
-    instead: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    conflicts: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     other_driver: Optional[str] = None
-    own_way: Mapping[str, list[Any]] = field(default_factory=dict)
+    builtin_calls: Mapping[str, list[Any]] = field(default_factory=dict)
     keeps_table: bool = False
     check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = any_source
     check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = any_nodes
@@ -197,7 +197,7 @@ def check_known(option: str, value: Any, known: Collection[str]) -> None:
         raise OptionError(option, f"{value!r} is unknown, choose one of {', '.join(sorted(known))}{hint}")
 
 
-def check_own(option: str, chosen: str, options: Options, given: Iterable[str]) -> None:
+def check_option_names(option: str, chosen: str, options: Options, given: Iterable[str]) -> None:
     """Raise :class:`OptionError` if a given key is not an option of the chosen strategy or driver.
 
     :param option: ``config`` or ``driver_config``, whose keys are ``given``.

@@ -54,13 +54,13 @@ def _no_stages(_actions: Sequence[Action]) -> tuple[Stage, ...]:
 class Plan:
     """The planner's decisions for one topology.
 
-    ``doubts``: messages that explain why the cluster is not whole even if no action is outstanding.
+    ``blockers``: messages that explain why the cluster is not whole even if no action is outstanding.
     ``order``: the function that groups the actions into stages.
     """
 
     actions: tuple[Action, ...] = ()
     islands: tuple[tuple[str, ...], ...] = ()
-    doubts: tuple[str, ...] = ()
+    blockers: tuple[str, ...] = ()
     order: Callable[[Sequence[Action]], tuple[Stage, ...]] = field(default=_no_stages, repr=False, compare=False)
 
     @cached_property
@@ -89,4 +89,4 @@ class Plan:
     @property
     def converged(self) -> bool:
         """Whether the plan only keeps nodes: it has no connect, prune, refusal or doubt."""
-        return not self.doubts and all(action.kind == KEEP for action in self.actions)
+        return not self.blockers and all(action.kind == KEEP for action in self.actions)

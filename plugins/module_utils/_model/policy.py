@@ -11,9 +11,9 @@ from typing import Callable, Mapping, Optional
 
 from .nodes import Discovery
 
-PRUNED_LATELY = 5 * 60
+PRUNE_WINDOW = 5 * 60
 """Seconds for which a prune counts towards ``max_prune``."""
-REJOINED_LATELY = 10 * 60
+REJOIN_WINDOW = 10 * 60
 """Seconds during which a node is not made to rejoin a second time, and a connect that did not last is counted.
 
 Without this limit, members that permanently reject each other would rejoin in every run, breaking other links each
@@ -32,7 +32,7 @@ class Absence:
 
     ``missing``: for each member that the last poll omitted, the seconds that count towards ``absent_for``.
     ``samples``: why the source cannot prove an absence, or empty if it can.
-    ``off``: for the same members, the elapsed seconds since the first poll that omitted them.
+    ``elapsed``: for the same members, the elapsed seconds since the first poll that omitted them.
     ``claimed``: maps a node to another topology of the same cluster that lists it, or to "" if that is unknown.
     ``known``: maps member IDs to the names under which the source listed them.
     ``clock``: formats "this many seconds ago" as a time. None if the polls are not stored for later runs.
@@ -41,7 +41,7 @@ class Absence:
 
     missing: Mapping[str, float] = field(default_factory=dict)
     samples: str = ""
-    off: Mapping[str, float] = field(default_factory=dict)
+    elapsed: Mapping[str, float] = field(default_factory=dict)
     claimed: Mapping[str, str] = field(default_factory=dict)
     known: Mapping[str, str] = field(default_factory=dict)
     clock: Optional[Callable[[float], str]] = field(default=None, repr=False, compare=False)
@@ -60,7 +60,7 @@ class Policy:
     ``absent_for``, ``absent_for_live``: the required absence of dead and of running members. The option sets both.
     Their defaults differ for sources that may return samples.
     ``include_not_ready``: whether nodes that are not ready are connected. It comes from the strategy's config.
-    ``scope_of_nodes``: the scope is derived from the basenames of the discovered nodes; see :meth:`over`.
+    ``scope_of_nodes``: the scope is derived from the basenames of the discovered nodes; see :meth:`for_discovery`.
     ``written_scope``: the scope before splitting and stripping. It is part of the state directory's name.
     """
 
@@ -87,7 +87,7 @@ class Policy:
     scope_of_nodes: bool = False
     written_scope: tuple[str, ...] = field(default=(), compare=False)
 
-    def over(self, discovery: Discovery) -> Policy:
+    def for_discovery(self, discovery: Discovery) -> Policy:
         """Return the policy with its scope resolved for a discovery.
 
         With ``scope_of_nodes``, the scope covers every discovered basename. A member whose basename is no longer

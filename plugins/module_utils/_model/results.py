@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, TypedDict
 
 
-class Returned(NamedTuple):
+class ModuleResult(NamedTuple):
     """A module's result: its keys in ``values``, and the warnings to print with it."""
 
     values: Mapping[str, Any]
@@ -93,7 +93,7 @@ class Change(RunEvent):
     run: str
 
 
-class MemorySeen(TypedDict):
+class StateSummary(TypedDict):
     """The result key ``memory``: a summary of the topology's stored state.
 
     ``missing``: when each unlisted member went missing. ``changed``: when a run last changed the cluster.
@@ -105,7 +105,7 @@ class MemorySeen(TypedDict):
     changed: Optional[str]
 
 
-class MemberSeen(TypedDict):
+class MemberResult(TypedDict):
     """One member in the result key ``table``. See ``Details`` for the keys that are not described here.
 
     ``name``: the name used in steps and events.
@@ -131,14 +131,14 @@ class MemberSeen(TypedDict):
     raft_index: Optional[int]
 
 
-class TableSeen(TypedDict):
+class TableResult(TypedDict):
     """The result key ``table``. ``tolerance`` is the number of further voter failures that the cluster tolerates."""
 
     system: str
     leader: Optional[str]
     quorum: int
     tolerance: int
-    members: List[MemberSeen]
+    members: List[MemberResult]
 
 
 class Diff(TypedDict):
@@ -148,7 +148,7 @@ class Diff(TypedDict):
     after: str
 
 
-class Seen(TypedDict):
+class CommonResult(TypedDict):
     """The result keys that ``membership`` and ``membership_info`` have in common."""
 
     time: str
@@ -167,11 +167,11 @@ class Seen(TypedDict):
     timings: Dict[str, float]
     picture: List[str]
     keeps_table: bool
-    table: Optional[TableSeen]
-    memory: MemorySeen
+    table: Optional[TableResult]
+    memory: StateSummary
 
 
-class StoryLine(TypedDict):
+class ExplanationLine(TypedDict):
     """One line of a node explanation. ``part`` is its label, and ``good`` is None for a neutral line."""
 
     part: str
@@ -179,17 +179,17 @@ class StoryLine(TypedDict):
     good: Optional[bool]
 
 
-class Story(TypedDict):
+class NodeExplanation(TypedDict):
     """The result key ``story``, which explains one node.
 
     ``nodes``: the names that match the request. The node is explained only if there is exactly one.
     """
 
     nodes: List[str]
-    lines: List[StoryLine]
+    lines: List[ExplanationLine]
 
 
-class InfoResult(Seen):
+class InfoResult(CommonResult):
     """The result of ``membership_info``."""
 
     changed: bool
@@ -198,7 +198,7 @@ class InfoResult(Seen):
     changing: Optional[str]
 
 
-class MembershipResult(Seen):
+class MembershipResult(CommonResult):
     """The result of ``membership``."""
 
     changed: bool

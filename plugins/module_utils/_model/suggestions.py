@@ -9,13 +9,13 @@ from difflib import SequenceMatcher
 from itertools import zip_longest
 from typing import Any, Iterable, Iterator, Mapping, Optional
 
-SLIP = 2
+MAX_TYPO_EDITS = 2
 """The maximum number of edits at which a name counts as a typo of another."""
 _SHORT_NAME_LENGTH = 4
 """Names up to this length may differ by only one edit. Two edits would give wrong, possibly harmful, suggestions."""
 
 
-def edits(one: str, other: str) -> int:
+def edit_distance(one: str, other: str) -> int:
     """Count the letters that are inserted, deleted, replaced or moved between two names, as difflib aligns them."""
     opcodes = SequenceMatcher(None, one, other).get_opcodes()
     changes = [(one[i:j], other[k:m]) for tag, i, j, k, m in opcodes if tag != "equal"]
@@ -35,10 +35,10 @@ def nearest(name: str, known: Iterable[str], most: Optional[int] = None) -> Opti
     if most is None:
         typo = nearest(name, known, 1)
         longer = (one for one in sorted(known) if name.lower() in one.lower().split("_"))
-        most = max(SLIP, len(name) // 3) if len(name) > _SHORT_NAME_LENGTH else 1
+        most = max(MAX_TYPO_EDITS, len(name) // 3) if len(name) > _SHORT_NAME_LENGTH else 1
         return typo or next(longer, None) or nearest(name, known, most)
     candidates = (one for one in known if abs(len(one) - len(name)) <= most)
-    distance, best = min(((edits(name.lower(), one.lower()), one) for one in candidates), default=(0, None))
+    distance, best = min(((edit_distance(name.lower(), one.lower()), one) for one in candidates), default=(0, None))
     return best if distance <= most else None
 
 

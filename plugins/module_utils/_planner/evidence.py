@@ -13,9 +13,9 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Iterable, Optional, Sequence
 
-from .._model.nodes import Answered, Discovery
+from .._model.nodes import Discovery, SourceAnswer
 
-LONGEST_WAIT = 60.0
+MAX_FRESH_ANSWER_WAIT = 60.0
 """The maximum number of seconds that a run waits for each uncached confirmation."""
 _MIN_QUERY_GAP = 1.5
 """The minimum seconds between two queries whose TTLs can be compared. TTLs are whole seconds, and answers take time."""
@@ -28,7 +28,7 @@ _MAX_STALE_TTL = 30.0
 _DAY = 86400.0
 
 
-class Caches:
+class CacheDetector:
     """Detects DNS answers that may come from a cache. Several caches may be behind one server address.
 
     A cache counts the TTL down, so the longest TTL seen for a query shows when an answer left the source. A constant
@@ -38,9 +38,9 @@ class Caches:
     """
 
     def __init__(self) -> None:
-        self.longest: dict[str, Answered] = {}
+        self.longest: dict[str, SourceAnswer] = {}
 
-    def saw(self, answers: Iterable[Answered]) -> None:
+    def record_answers(self, answers: Iterable[SourceAnswer]) -> None:
         """Update the longest known TTL of each query from these answers, which may be in any order."""
         for one in answers:
             older, newer = sorted((one, self.longest.get(one.question, one)), key=attrgetter("asked"))
@@ -48,47 +48,48 @@ class Caches:
             counts = older.ttl > newer.ttl and newer.asked - older.asked < _DAY
             self.longest[one.question] = older if counts else newer
 
-    def may_be_older(self, later: Sequence[Answered], before: Sequence[Answered]) -> bool:
+    def may_be_older(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
         """Return True if one of the ``later`` answers may have left the source before the ``before`` queries were sent.
 
-        Such an answer proves nothing new. Both sets of answers must have been recorded with :meth:`saw`.
+        Such an answer proves nothing new. Both sets of answers must have been recorded with :meth:`record_answers`.
         """
         return any(
             self._may_be_older(one, other) for one in later for other in before if one.question == other.question
         )
 
-    def _may_be_older(self, one: Answered, other: Answered) -> bool:
+    def _may_be_older(self, one: SourceAnswer, other: SourceAnswer) -> bool:
         if one.asked - other.asked >= _MIN_QUERY_GAP and one.ttl == other.ttl and not self._may_be_stale(one):
             return False
         left_source = one.asked + one.ttl - max(self.longest[one.question].ttl, _ASSUMED_TTL)
         return left_source < other.asked + _MIN_QUERY_GAP
 
-    def confirms(self, later: Sequence[Answered], before: Sequence[Answered]) -> bool:
+    def confirms(self, later: Sequence[SourceAnswer], before: Sequence[SourceAnswer]) -> bool:
         """Return True if the ``later`` answers certainly came from the source after the ``before`` answers.
 
         An answer that may be stale never counts, because its age is unknown.
         """
         return not self.may_be_older(later, before) and not any(map(self._may_be_stale, later))
 
-    def _may_be_stale(self, one: Answered) -> bool:
+    def _may_be_stale(self, one: SourceAnswer) -> bool:
         """Return True if the answer may be a stale record from a cache that cannot reach the source."""
         longest = self.longest[one.question].ttl
         if one.ttl == 0:
             return longest > 0  # CoreDNS serves stale records with TTL 0 and marks them authoritative
         return one.ttl <= _MAX_STALE_TTL < longest and not one.from_source
 
-    def doubt(self, answers: Sequence[Answered]) -> str:
+    def explain_caching(self, answers: Sequence[SourceAnswer]) -> str:
         """Return a message that explains why these recorded answers may be cached, and how to get fresh ones."""
         one = max(answers, key=lambda one: self.longest[one.question].ttl - one.ttl)
         return (
             f"the DNS answer may be cached: the TTL of {one.question} from {one.server} is {one.ttl:.0f} s, but was "
-            f"{self.longest[one.question].ttl:.0f} s within the last day. A run waits at most {LONGEST_WAIT:.0f} s "
-            "for a fresh answer. Set config.nameservers to the zone's authoritative servers, or run every minute "
+            f"{self.longest[one.question].ttl:.0f} s within the last day. "
+            f"A run waits at most {MAX_FRESH_ANSWER_WAIT:.0f} s for a fresh answer. "
+            "Set config.nameservers to the zone's authoritative servers, or run every minute "
             "with policy.confirmations at 2 or less. If the zone's TTL was lowered, this clears within a day"
         )
 
 
-def pause_until_fresh(later: Discovery, before: Discovery) -> float:
+def delay_until_fresh(later: Discovery, before: Discovery) -> float:
     """Return the seconds to wait until a query bypasses the cache that may have answered ``later``."""
     since = max(one.asked for one in later.answers) - min(one.asked for one in before.answers)
     if since < _MIN_QUERY_GAP:
@@ -97,7 +98,7 @@ def pause_until_fresh(later: Discovery, before: Discovery) -> float:
     return max(_MIN_QUERY_GAP, *(one.ttl for one in later.answers)) + _MARGIN
 
 
-def samples_among(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
+def union_if_sampled(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
     """Detect sampling: two complete discoveries that each list a node which the other omits.
 
     :returns: the union of all the discoveries, marked as partial, or None if there is no such pair.

@@ -24,7 +24,7 @@ class Gates:
 
     ``paused``: why the topology is paused.
     ``pending_change``: the description of an earlier change that may still take effect.
-    ``recent_connects``: how often each node was connected within REJOINED_LATELY.
+    ``recent_connects``: how often each node was connected within REJOIN_WINDOW.
     ``new_cluster``: why the observed cluster must not replace the cluster that earlier runs saw.
     """
 

@@ -19,14 +19,14 @@ from .._rules.base import Rules
 _MAX_NAMES = 3
 
 
-def may_not_leave(observation: Observation, rules: Rules) -> Optional[str]:
+def why_no_disconnect(observation: Observation, rules: Rules) -> Optional[str]:
     """Return why no member may be disconnected, or None if disconnecting is allowed."""
     if not observation.tables or "disconnect" not in rules.by_link:
         return None
     return f"{_describe_table_owners(observation)}: {_strictest_system(observation).to_leave}"
 
 
-def without_links(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
+def refuse_harmful_connects(actions: Iterable[Action], observation: Observation, rules: Rules) -> Iterator[Action]:
     """Yield the actions, replacing each connect that would harm the member table with a refusal.
 
     If the system allows connects, only rejoins are refused.
@@ -47,7 +47,7 @@ def without_links(actions: Iterable[Action], observation: Observation, rules: Ru
             )
 
 
-def not_whole(observation: Observation, rules: Rules) -> Iterator[str]:
+def reasons_not_whole(observation: Observation, rules: Rules) -> Iterator[str]:
     """Yield the reasons why a fully linked cluster with its own member table is not whole, such as partitions."""
     if observation.tables and "list_nodes" in rules.by_link:
         yield (

@@ -15,7 +15,7 @@ from .._model.policy import Absence, Policy
 from .._model.reasons import Reason
 from .._rules.base import Rules
 from .gates import Gates
-from .other_membership import not_whole, without_links
+from .other_membership import reasons_not_whole, refuse_harmful_connects
 from .prune import prune_actions, undesired_members
 
 
@@ -32,25 +32,25 @@ def plan(
     """Return the plan that would heal this cluster.
 
     :param earlier: the discoveries directly before this one, oldest first; they can confirm that a node is gone.
-    :param recently_pruned: the nodes pruned within PRUNED_LATELY; they count towards ``max_prune``.
+    :param recently_pruned: the nodes pruned within PRUNE_WINDOW; they count towards ``max_prune``.
     :param absence: what the polls of the source prove, and which nodes other topologies claim.
     :param gates: the conditions that refuse an otherwise valid change.
     :raises ValueError: the discovery failed. Nothing is ever planned from a failed discovery.
     """
     if discovery.status == FAILED:
         raise ValueError("cannot plan from a failed discovery")
-    policy = policy.over(discovery)
+    policy = policy.for_discovery(discovery)
     members = _relevant_nodes(discovery, observation, policy)
     prunes = tuple(prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence))
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     # Every member of a table takes part in its votes, whatever the scope.
     staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving
     connects = _connect_actions(discovery, observation, policy, rules, staying)
-    linked = without_links(connects, observation, rules)
+    linked = refuse_harmful_connects(connects, observation, rules)
     doubts = (
         *filter(None, [gates.new_cluster]),
         *_blockers(discovery, observation, policy),
-        *not_whole(observation, rules),
+        *reasons_not_whole(observation, rules),
     )
     actions = tuple(rules.with_operations(map(gates.check, (*prunes, *linked)), observation))
     return Plan(actions, islands(observation.views, members), doubts, rules.stages)
@@ -89,8 +89,8 @@ def _connect_actions(
 
 
 def _blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
-    if observation.member_table and observation.member_table.doubt:
-        yield observation.member_table.doubt
+    if observation.member_table and observation.member_table.blocker:
+        yield observation.member_table.blocker
     yield from observation.member_table.faults if observation.member_table else ()
     if not discovery.nodes and (observation.members or not policy.allow_empty):
         yield (

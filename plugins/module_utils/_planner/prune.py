@@ -13,10 +13,10 @@ from .._model.names import loose_name
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
-from .._model.policy import PRUNED_LATELY, Absence, Policy, minutes
+from .._model.policy import PRUNE_WINDOW, Absence, Policy, minutes
 from .._model.reasons import Reason
 from .._rules.base import Rules
-from .other_membership import may_not_leave
+from .other_membership import why_no_disconnect
 
 _DELETE_DATABASE_ADVICE = ". Delete its database before you start it again, or it will rejoin the cluster by itself"
 _TEMPORARY_REFUSALS = (Reason.NO_ANSWER, Reason.NO_MEMORY, Reason.NOT_YET)
@@ -85,7 +85,7 @@ def undesired_members(discovery: Discovery, observation: Observation) -> frozens
 
 def prune_candidates(discovery: Discovery, observation: Observation, policy: Policy) -> list[str]:
     """Return the undesired members that a plan would prune or refuse to prune."""
-    policy = policy.over(discovery)
+    policy = policy.for_discovery(discovery)
     return [
         name for name in undesired_members(discovery, observation) if not _kept_as_exempt(name, observation, policy)
     ]
@@ -178,10 +178,10 @@ def _refused_individually(
     other_names: frozenset[str],
     unmatched: Mapping[str, str],
 ) -> Optional[Action]:
-    why_not = may_not_leave(observation, rules)
+    why_not = why_no_disconnect(observation, rules)
     if why_not:
         return _refuse(name, Reason.OTHER_MEMBERSHIP, why_not)
-    blocker = rules.nobody_leaves(observation)
+    blocker = rules.removal_blocker(observation)
     if blocker:
         return _refuse(name, *blocker)
     if name in other_names:
@@ -243,7 +243,9 @@ def _refused_until_absent(name: str, observation: Observation, policy: Policy, a
             "nodes, set policy.absent_for: 0"
         )
         return _refuse(name, Reason.NOT_YET, detail)
-    since = f"missing since {absence.clock(absence.off[listed_as])}" if listed_as in absence.off else "not listed"
+    since = (
+        f"missing since {absence.clock(absence.elapsed[listed_as])}" if listed_as in absence.elapsed else "not listed"
+    )
     return _refuse(
         name, Reason.NOT_YET, f"{since}, can be pruned at {absence.clock(missing - needed)} at the earliest: {counted}"
     )
@@ -281,7 +283,7 @@ def _refused_by_limits(
     going = frozenset(candidates) | recently_pruned
     limit = policy.prune_limit(len(in_scope | recently_pruned))
     if len(going) > limit:
-        within = f" (including {len(recently_pruned)} pruned in the last {minutes(PRUNED_LATELY)})"
+        within = f" (including {len(recently_pruned)} pruned in the last {minutes(PRUNE_WINDOW)})"
         recent = within if recently_pruned else ""
         wait = "wait for the earlier prunes to expire, or " if recently_pruned else ""
         return Reason.MAX_PRUNE, (
@@ -311,7 +313,7 @@ def _refused_as_minority(
         return {}
     is_replacement = (
         any(entry.state == RUNS for entry in listed)
-        and not table.strangers
+        and not table.foreign_nodes
         and 2 * (len(listed) + len(table.missing)) > len(table.voters)
     )
     detail = (

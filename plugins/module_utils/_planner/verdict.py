@@ -47,7 +47,7 @@ def verdicts(
 
 def _is_partitioned(observation: Observation, plan: Plan) -> bool:
     """Return True if members report a partition, or their member lists disagree."""
-    if observation.member_table and observation.member_table.parted:
+    if observation.member_table and observation.member_table.is_partitioned:
         return True
     return any(table.partitions for table in observation.tables.values()) or any(
         action.reason == Reason.PARTITIONED for action in plan.refusals
@@ -55,7 +55,7 @@ def _is_partitioned(observation: Observation, plan: Plan) -> bool:
 
 
 def _lacks_quorum(observation: Observation) -> bool:
-    return observation.member_table is not None and not observation.member_table.agrees
+    return observation.member_table is not None and not observation.member_table.can_commit
 
 
 def _lacks_voter(observation: Observation) -> bool:

@@ -128,7 +128,7 @@ def log_plan(plan: Plan) -> None:
         return
     for action in plan.actions:
         log.debug("decision: %s (%s)%s", _describe(action), action.reason, action.detail and f": {action.detail}")
-    for doubt in plan.doubts:
+    for doubt in plan.blockers:
         log.debug("not whole: %s", doubt)
     if not plan.actions:
         log.debug("decision: nothing to do")

@@ -14,7 +14,7 @@ from .._model.nodes import Node
 from .._model.observation import Observation
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import CONNECT, PRUNE, Action, Plan, Stage
-from .._model.policy import REJOINED_LATELY
+from .._model.policy import REJOIN_WINDOW
 from .._results.record import RunRecord
 from .._state.topology_state import TopologyState
 from .debug_log import log_duration, log_outcome
@@ -29,8 +29,8 @@ class Executor:
         self._connects: list[tuple[float, str]] = []
 
     def recent_connects(self) -> Mapping[str, int]:
-        """Return how often this process connected each node within REJOINED_LATELY."""
-        since = asyncio.get_running_loop().time() - REJOINED_LATELY
+        """Return how often this process connected each node within REJOIN_WINDOW."""
+        since = asyncio.get_running_loop().time() - REJOIN_WINDOW
         self._connects = [(at, node) for at, node in self._connects if at > since]
         return Counter(node for _at, node in self._connects)
 

@@ -11,12 +11,12 @@ from typing import Any, Coroutine, Optional
 
 from .._model.errors import OptionError, RoundAborted
 from .._model.options import Source, Topology
-from .._model.results import Returned
+from .._model.results import ModuleResult
 from .._results.events import Emit
 from .._results.history import History
 from .._state.topology_state import TopologyState
 from .._strategies.registry import watch
-from .pace import Pace, Retries, wait_until_due
+from .pace import Backoff, LoopTiming, wait_until_due
 from .reconciler import Reconciler
 from .runs import check_rounds, run
 
@@ -27,8 +27,8 @@ HEARTBEAT = 300.0
 
 
 def keep_whole(
-    topology: Topology, max_rounds: int, full: bool, pace: Pace, emit: Emit, state: Optional[TopologyState] = None
-) -> Returned:
+    topology: Topology, max_rounds: int, full: bool, pace: LoopTiming, emit: Emit, state: Optional[TopologyState] = None
+) -> ModuleResult:
     """Converge repeatedly for ``pace.duration`` seconds.
 
     :param emit: receives each event as it happens.
@@ -42,18 +42,20 @@ def keep_whole(
     def rounds(reconciler: Reconciler) -> Coroutine[Any, Any, None]:
         return Loop(reconciler, history, topology.source, max_rounds, pace).run()
 
-    return run(topology, history.record, rounds, lambda: Returned(history.result(), history.warnings), state)
+    return run(topology, history.record, rounds, lambda: ModuleResult(history.result(), history.warnings), state)
 
 
 class Loop:
-    def __init__(self, reconciler: Reconciler, history: History, source: Source, max_rounds: int, pace: Pace) -> None:
+    def __init__(
+        self, reconciler: Reconciler, history: History, source: Source, max_rounds: int, pace: LoopTiming
+    ) -> None:
         self._reconciler = reconciler
         self._history = history
         self._source = source
         self._max_rounds = max_rounds
         self._pace = pace
         self._changed = asyncio.Event()
-        self._retries = Retries()
+        self._retries = Backoff()
         self._has_succeeded = False
 
     async def run(self) -> None:

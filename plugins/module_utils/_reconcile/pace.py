@@ -20,7 +20,7 @@ from .._strategies.registry import options_of
 TTL = "ttl"
 INTERVAL = 30.0
 """The default seconds between two rounds. Also used with ``interval: ttl`` if the source gives no TTL."""
-SPACING = 1.0
+MIN_ROUND_GAP = 1.0
 """The minimum seconds between the starts of two rounds, however often the source changes."""
 _MIN_TTL, _MAX_TTL = 1.0, 300.0
 _MIN_INTERVAL, _DAY, _YEAR = 0.1, 86400.0, 366 * 86400.0
@@ -28,7 +28,7 @@ _MAX_ATTEMPTS = 18  # 2 ** 17 s are more than a day
 
 
 @dataclass(frozen=True)
-class Pace:
+class LoopTiming:
     """The timing settings of a loop.
 
     ``duration`` and ``interval`` are seconds. An ``interval`` of None follows the TTL of the last discovery.
@@ -57,7 +57,7 @@ class Pace:
         return f"until {end} UTC, polling {frequency}{' and whenever the source changes' if self.watch else ''}"
 
 
-class Retries:
+class Backoff:
     """Exponential backoff: 1, 2, 4 seconds and so on. A success resets the delay."""
 
     def __init__(self) -> None:
@@ -73,11 +73,11 @@ class Retries:
             self._attempts = 0
             return longest
         self._attempts = min(self._attempts + 1, _MAX_ATTEMPTS)
-        return min(longest, SPACING * 2.0 ** (self._attempts - 1))
+        return min(longest, MIN_ROUND_GAP * 2.0 ** (self._attempts - 1))
 
 
 async def wait_until_due(changed: asyncio.Event, began: float, due: float) -> float:
-    """Wait until the next round is due. If the source changes, that is SPACING seconds after the last round began.
+    """Wait until the next round is due: if the source changes, MIN_ROUND_GAP seconds after the last round began.
 
     :param began: when the last round began. Like ``due``, it is on the event loop's clock.
     :returns: the time at which the round actually became due.
@@ -86,12 +86,12 @@ async def wait_until_due(changed: asyncio.Event, began: float, due: float) -> fl
     with contextlib.suppress(asyncio.TimeoutError):
         if not changed.is_set():
             await asyncio.wait_for(changed.wait(), max(0.0, due - now()))
-        due = min(due, began + SPACING)
+        due = min(due, began + MIN_ROUND_GAP)
     await asyncio.sleep(max(0.0, due - now()))
     return due
 
 
-def pace_of(source: Source, params: Mapping[str, Any]) -> Pace:
+def loop_timing_of(source: Source, params: Mapping[str, Any]) -> LoopTiming:
     """Parse the options ``duration``, ``interval`` and ``watch`` from a module's parameters.
 
     :raises OptionError: a value is out of range, or the strategy does not support it.
@@ -101,8 +101,8 @@ def pace_of(source: Source, params: Mapping[str, Any]) -> Pace:
     wanted, is_watchable = watch_of(params["watch"]), options_of(source.strategy).watchable
     if wanted and not is_watchable:
         warning = f"watch: strategy {source.strategy!r} cannot be watched and is polled instead. Set watch: auto"
-        return Pace(duration, interval, warnings=(warning,))
-    return Pace(duration, interval, is_watchable and wanted is not False)
+        return LoopTiming(duration, interval, warnings=(warning,))
+    return LoopTiming(duration, interval, is_watchable and wanted is not False)
 
 
 def _interval(source: Source, given: str) -> Optional[float]:

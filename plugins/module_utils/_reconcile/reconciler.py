@@ -19,7 +19,7 @@ from .._model.options import Topology
 from .._model.outcomes import Unknown
 from .._model.plan import Plan
 from .._model.reasons import Reason
-from .._planner.evidence import LONGEST_WAIT, pause_until_fresh, samples_among
+from .._planner.evidence import MAX_FRESH_ANSWER_WAIT, delay_until_fresh, union_if_sampled
 from .._planner.gates import Gates
 from .._planner.plan import plan
 from .._planner.prune import prune_candidates
@@ -73,7 +73,7 @@ class Reconciler:
         self.state_problems: Sequence[str] = ()
         self._policy = topology.policy
         self._confirmation_interval = self._policy.confirmation_interval if self._policy.confirmations > 1 else 0.0
-        if options_of(topology.source.strategy).has_witness(topology.source.config):
+        if options_of(topology.source.strategy).has_cross_check(topology.source.config):
             # Only a confirming discovery queries the cross-check.
             self._policy = replace(self._policy, confirmations=max(self._policy.confirmations, 2))
         self._warnings = topology.warnings
@@ -183,21 +183,21 @@ class Reconciler:
         return observation
 
     async def _read_views(self, discovery: Discovery) -> Observation:
-        in_scope = self._policy.over(discovery).in_scope
+        in_scope = self._policy.for_discovery(discovery).in_scope
         self.driver.listed_as = self._state.table.known
         with self.record.timed("observe"), log_duration("observe"):
             observation = await self.driver.observe(discovery.nodes or self._nodes, in_scope)
         log_observation(observation)
         if observation.member_table:
             self._state.table.record_identities(observation.member_table, discovery.names)
-        return observation.with_ours(self._state.table.ours)
+        return observation.with_added_members(self._state.table.added_members)
 
     def _plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation, is_final: bool = False
     ) -> Snapshot:
         """Call the planner. A draft ignores repeated connects, because it decides what is worth waiting for."""
         state = self._state
-        observation = observation.with_ours(state.table.ours)
+        observation = observation.with_added_members(state.table.added_members)
         gates = Gates(
             paused=state.pause.reason(),
             pending_change=state.table.pending_change(self._is_settled_in(observation)),
@@ -220,7 +220,7 @@ class Reconciler:
             draft = self._plan(discovery, earlier, observation).plan
             return _is_settled(draft) and until(draft)
 
-        in_scope = self._policy.over(discovery).in_scope
+        in_scope = self._policy.for_discovery(discovery).in_scope
         with self.record.timed("settle"), log_duration("settle"):
             observation = await self.driver.settle(discovery.nodes or self._nodes, in_scope, is_done)
         log_observation(observation)
@@ -261,16 +261,15 @@ class Reconciler:
                     delay, waited = self._confirmation_interval, 0.0
                     continue
                 log.debug("this discovery may come from a cache, so it confirms nothing")
-                delay = pause_until_fresh(latest, counted[-1])
+                delay = delay_until_fresh(latest, counted[-1])
                 waited += delay
-                if waited > LONGEST_WAIT:
+                if waited > MAX_FRESH_ANSWER_WAIT:
                     # A loop that follows the TTL starts its next run in time to wait for the cached answer to expire.
-                    self.ttl = max(delay, LONGEST_WAIT) - LONGEST_WAIT / 2
-                    self.record.warn(
-                        f"nothing is pruned, because the discovery is not confirmed: {caches.doubt(latest.answers)}"
-                    )
+                    self.ttl = max(delay, MAX_FRESH_ANSWER_WAIT) - MAX_FRESH_ANSWER_WAIT / 2
+                    why = caches.explain_caching(latest.answers)
+                    self.record.warn(f"nothing is pruned, because the discovery is not confirmed: {why}")
                     return first, ()
-        union = samples_among(discoveries)
+        union = union_if_sampled(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
 
     async def _lock(self) -> bool:

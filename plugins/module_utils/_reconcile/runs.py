@@ -10,15 +10,15 @@ from typing import Any, Callable, Collection, Coroutine, Mapping, Optional
 
 from .._config.topology import BUSY, fail_on_of
 from .._drivers.registry import driver_for
-from .._io.net import addresses_of, literal
+from .._io.net import parse_ip_literal, resolve_host
 from .._io.threads import to_thread
 from .._model.errors import OptionError, RoundAborted, RoundError, UnreachableError
 from .._model.nodes import Discovery
 from .._model.options import Topology
-from .._model.results import Returned, Story
+from .._model.results import ModuleResult, NodeExplanation
 from .._results.events import Emit
-from .._results.node_explanation import Sight, nodes_meant, story
-from .._results.record import Earlier, RunRecord
+from .._results.node_explanation import RunSnapshot, explain_node, matching_nodes
+from .._results.record import EarlierRun, RunRecord
 from .._state.topology_state import TopologyState
 from .._strategies.registry import discover
 from .reconciler import Reconciler
@@ -30,14 +30,14 @@ _RESOLVER_TIMEOUT = 2.0
 
 def inspect(
     topology: Topology, full: bool = False, state: Optional[TopologyState] = None, node: Optional[str] = None
-) -> Returned:
+) -> ModuleResult:
     """Discover, observe and plan, without changes or confirmations. Return the result of ``membership_info``.
 
     :param node: the node to explain in the result key ``story``: its name, host or address, or its name in the source.
     :raises RoundError: discovery failed, or no desired node answered.
     """
     record = RunRecord(topology.name, full)
-    explanation: dict[str, Story] = {}
+    explanation: dict[str, NodeExplanation] = {}
 
     async def work(reconciler: Reconciler) -> None:
         try:
@@ -46,25 +46,25 @@ def inspect(
             plan = record.feasible_plan if node else None
             if node and plan and record.discovery:
                 phases = reconciler.driver.phases
-                sight = Sight(topology.source.strategy, phases, record.discovery, record.observation, plan)
-                explanation["story"] = story(node, sight, await _resolve(node, sight))
+                sight = RunSnapshot(topology.source.strategy, phases, record.discovery, record.observation, plan)
+                explanation["story"] = explain_node(node, sight, await _resolve(node, sight))
 
     return run(
-        topology, record, work, lambda: Returned({**record.info_result(), **explanation}, record.warnings), state
+        topology, record, work, lambda: ModuleResult({**record.info_result(), **explanation}, record.warnings), state
     )
 
 
-async def _resolve(node: str, sight: Sight) -> Mapping[str, str]:
+async def _resolve(node: str, sight: RunSnapshot) -> Mapping[str, str]:
     """Return the addresses of the node, if the source gives a host name for it."""
-    names = nodes_meant(node, sight.discovery, sight.observation)
+    names = matching_nodes(node, sight.discovery, sight.observation)
     if len(names) != 1:
         return {}
     name = names[0]
     host = next((one.address for one in sight.discovery.nodes if one.name == name), None) or name.partition("@")[2]
-    if not host or literal(host):
+    if not host or parse_ip_literal(host):
         return {}
     try:
-        found = await addresses_of(host, asyncio.get_running_loop().time() + _RESOLVER_TIMEOUT, UnreachableError)
+        found = await resolve_host(host, asyncio.get_running_loop().time() + _RESOLVER_TIMEOUT, UnreachableError)
     except UnreachableError:
         return {name: "not resolvable from the controller"}
     return {name: ", ".join(dict.fromkeys(address.ip for address in found))}
@@ -77,7 +77,7 @@ def converge(
     full: bool = False,
     state: Optional[TopologyState] = None,
     emit: Optional[Emit] = None,
-) -> Returned:
+) -> ModuleResult:
     """Run rounds until the cluster is whole, nothing more can be done, or ``max_rounds`` is reached.
 
     :param emit: receives an event when the run has been waiting for a long time.
@@ -87,17 +87,19 @@ def converge(
         and ``on_unreachable`` is ``fail``.
     """
     check_rounds(max_rounds)
-    record = RunRecord(topology.name, full, check_mode, Earlier(verdict=state.run_log.verdict if state else None), emit)
+    record = RunRecord(
+        topology.name, full, check_mode, EarlierRun(verdict=state.run_log.verdict if state else None), emit
+    )
     return run(
         topology,
         record,
         lambda reconciler: reconciler.converge(check_mode, max_rounds),
-        lambda: Returned(record.membership_result(), record.warnings),
+        lambda: ModuleResult(record.membership_result(), record.warnings),
         state,
     )
 
 
-def failing_on(words: Collection[str], run: Callable[[], Returned]) -> Returned:
+def run_with_fail_on(words: Collection[str], run: Callable[[], ModuleResult]) -> ModuleResult:
     """Call ``run`` and raise an error if its result matches the option ``fail_on``.
 
     :raises OptionError: an entry is neither a verdict nor ``busy``. Nothing was run.
@@ -127,9 +129,9 @@ def run(
     topology: Topology,
     record: RunRecord,
     rounds: Callable[[Reconciler], Coroutine[Any, Any, None]],
-    result: Callable[[], Returned],
+    result: Callable[[], ModuleResult],
     state: Optional[TopologyState],
-) -> Returned:
+) -> ModuleResult:
     """Run the rounds with the topology's own source and driver, and close the driver's connections at the end.
 
     :param rounds: runs one or many rounds with the reconciler.
@@ -153,7 +155,7 @@ def run(
     return run_to_result(main, result)
 
 
-def run_to_result(main: Callable[[], Coroutine[Any, Any, None]], result: Callable[[], Returned]) -> Returned:
+def run_to_result(main: Callable[[], Coroutine[Any, Any, None]], result: Callable[[], ModuleResult]) -> ModuleResult:
     """Run ``main`` in a new event loop, and turn its outcome into a result or an error.
 
     :raises RoundError: a round was aborted or interrupted. The error has the result up to then.

@@ -35,7 +35,7 @@ _thread_runs = _ThreadRuns()
 def interruptible(task: asyncio.Task[Any]) -> Iterator[None]:
     """Cancel the task when a signal arrives.
 
-    Only the main thread receives signals, so in other threads this works only inside :func:`ending_threads`.
+    Only the main thread receives signals, so in other threads this works only inside :func:`cancel_threads_on_signal`.
     """
     loop = asyncio.get_running_loop()
     if threading.current_thread() is threading.main_thread():
@@ -53,7 +53,7 @@ def interruptible(task: asyncio.Task[Any]) -> Iterator[None]:
 
 
 @contextmanager
-def ending_threads() -> Iterator[Callable[[], bool]]:
+def cancel_threads_on_signal() -> Iterator[Callable[[], bool]]:
     """Cancel the runs in all threads when a signal arrives, including runs that are about to start.
 
     :returns: a function that returns True once a signal has arrived.

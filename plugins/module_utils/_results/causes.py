@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Iterable, Mapping
 
-MOST_NAMES = 5
+MAX_NAMES = 5
 _PLACEHOLDER = "…"
 """Replaces each node's own name and address in a cause that several nodes share."""
 
@@ -22,19 +22,19 @@ def causes(problems: Mapping[str, str]) -> list[tuple[tuple[str, ...], str]]:
     count as one cause.
     """
     by_cause: dict[str, list[str]] = {}
-    for name in natural(problems):
+    for name in natural_sorted(problems):
         by_cause.setdefault(_without_node_name(problems[name], name), []).append(name)
     return [(tuple(names), problems[names[0]] if len(names) == 1 else cause) for cause, names in by_cause.items()]
 
 
-def few(names: Iterable[str]) -> str:
-    """Join the first MOST_NAMES names for a message, and count the rest."""
-    ordered = natural(names)
-    shown = ", ".join(ordered[:MOST_NAMES])
-    return shown if len(ordered) <= MOST_NAMES else f"{shown} and {len(ordered) - MOST_NAMES} more"
+def abbreviate_names(names: Iterable[str]) -> str:
+    """Join the first MAX_NAMES names for a message, and count the rest."""
+    ordered = natural_sorted(names)
+    shown = ", ".join(ordered[:MAX_NAMES])
+    return shown if len(ordered) <= MAX_NAMES else f"{shown} and {len(ordered) - MAX_NAMES} more"
 
 
-def natural(names: Iterable[str]) -> tuple[str, ...]:
+def natural_sorted(names: Iterable[str]) -> tuple[str, ...]:
     """Sort names in natural order, so that node9 comes before node10."""
     return tuple(sorted(names, key=lambda name: ([_sort_key(part) for part in re.split(r"([0-9]+)", name)], name)))
 

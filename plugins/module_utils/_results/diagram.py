@@ -11,17 +11,17 @@ from .._model.graph import islands
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, MemberTable, TableReport
 from .._model.observation import Observation, View
 from .._model.plan import Plan
-from .causes import natural
+from .causes import natural_sorted
 from .operations import verb_of
 
-MATRIX_UP_TO = 40
+MAX_MATRIX_SIZE = 40
 """The maximum number of members in a link matrix. A larger mesh is summarised by island."""
 
 _BOTH, _ONE_END, _NONE, _UNKNOWN, _SELF = "●", "◐", "·", "?", " "
 STATE_WORDS = {RUNS: "running", SILENT: "unresponsive", DEAD: "down", UNSTARTED: "not started"}
 
 
-def picture(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
+def mesh_diagram(topology: str, desired: frozenset[str], observation: Observation) -> list[str]:
     """Draw a mesh: a heading, then one line per node with its links and problems, grouped by island.
 
     :returns: lines without newlines. ``●``: every end that responded lists the link. ``◐``: only one of the two ends
@@ -34,12 +34,12 @@ def picture(topology: str, desired: frozenset[str], observation: Observation) ->
         f"{topology}: {len(desired)} desired, {len(observation.members)} members, "
         f"{len(groups)} {'island' if len(groups) == 1 else 'islands'}"
     )
-    if len(names) > MATRIX_UP_TO:
+    if len(names) > MAX_MATRIX_SIZE:
         return [heading, *_summary(groups, unseen, desired, observation)]
     return [heading, *_matrix([*groups, *([unseen] if unseen else [])], desired, observation)]
 
 
-def table_picture(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
+def table_diagram(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
     """Draw a member table: a heading, then one line per node with its role and state.
 
     Figures that change with every write are omitted.
@@ -49,7 +49,7 @@ def table_picture(topology: str, desired: frozenset[str], observation: Observati
     table = observation.member_table
     planned = {action.node: action for action in (*predicted.prunes, *predicted.connects)}
     rows = []
-    for name in natural({*desired, *(table.by_name if table else ())}):
+    for name in natural_sorted({*desired, *(table.by_name if table else ())}):
         remarks = list(_member_remarks(name, desired, observation))
         if name in planned:
             remarks.append(f"would {verb_of(planned[name].kind, planned[name].operation).infinitive} {name}")

@@ -13,7 +13,7 @@ import math
 from dataclasses import replace
 from typing import Any, Dict, List, Mapping, Tuple
 
-from .._model.nodes import COMPLETE, FAILED, NODE_STATES, PARTIAL, PORT_DETAILS, READY, Answered, Discovery, Node
+from .._model.nodes import COMPLETE, FAILED, NODE_STATES, PARTIAL, PORT_DETAILS, READY, Discovery, Node, SourceAnswer
 
 _MAX_ENTRIES = 10000
 """The maximum length of each of ``answers``, ``still_running`` and ``notes``."""
@@ -84,9 +84,9 @@ def _texts_of(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
     return tuple(str(text) for text in given)
 
 
-def _answered_of(answer: Any) -> Answered:
-    if not isinstance(answer, Mapping) or {"from_source", *answer} != set(Answered._fields):
-        raise ValueError(f"{answer!r} is not an answer: expected a dictionary with {', '.join(Answered._fields)}")
+def _answered_of(answer: Any) -> SourceAnswer:
+    if not isinstance(answer, Mapping) or {"from_source", *answer} != set(SourceAnswer._fields):
+        raise ValueError(f"{answer!r} is not an answer: expected a dictionary with {', '.join(SourceAnswer._fields)}")
     for key in ("question", "server"):
         if not isinstance(answer[key], str):
             raise ValueError(f"answer: {key} {answer[key]!r} is not a string")
@@ -96,7 +96,7 @@ def _answered_of(answer: Any) -> Answered:
     from_source = answer.get("from_source", False)
     if not isinstance(from_source, bool):
         raise ValueError(f"answer: from_source {from_source!r} is neither true nor false")
-    return Answered(
+    return SourceAnswer(
         str(answer["question"]), str(answer["server"]), float(answer["asked"]), float(answer["ttl"]), from_source
     )
 

@@ -59,7 +59,7 @@ class Events:
         self._left: frozenset[str] = frozenset()
         self.returned: Mapping[str, str] = {}
 
-    def saw(self, desired: frozenset[str], observation: Observation, plan: Plan) -> None:
+    def record_observation(self, desired: frozenset[str], observation: Observation, plan: Plan) -> None:
         """Record an observation. If no member responded, the previous observation is kept instead."""
         if not observation.views:
             return
@@ -69,7 +69,7 @@ class Events:
         self._has_table = observation.member_table is not None
         self._left = frozenset(node for node in self._pruned if self._has_left(node, observation))
 
-    def did(self, outcomes: Mapping[Action, Outcome]) -> None:
+    def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
         """Record the outcomes of a stage. An unknown outcome, or one that changed nothing yet, causes no event."""
         self._record_prunes({action: outcome for action, outcome in outcomes.items() if action.kind == PRUNE})
         self._record_connects({action: outcome for action, outcome in outcomes.items() if action.kind == CONNECT})

@@ -10,7 +10,7 @@ from typing import Any, Iterable, Iterator, Mapping, Optional
 from .._model.plan import CONNECT, Plan
 from .._model.reasons import Reason
 from .._model.results import RefusalCause
-from .causes import causes, few
+from .causes import abbreviate_names, causes
 
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
@@ -33,9 +33,9 @@ def refusal_causes(plan: Plan) -> list[RefusalCause]:
 def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, str]) -> Iterator[str]:
     """Yield one warning for each cause, with all nodes that share it."""
     for one in refusals:
-        yield f"{one['action']} of {few(one['nodes'])} refused ({one['reason']}): {one['detail']}"
+        yield f"{one['action']} of {abbreviate_names(one['nodes'])} refused ({one['reason']}): {one['detail']}"
     for names, reason in causes(unreachable):
-        yield f"{few(names)} did not respond: {reason}"
+        yield f"{abbreviate_names(names)} did not respond: {reason}"
 
 
 def without_findings(warnings: Iterable[str], result: Mapping[str, Any]) -> list[str]:

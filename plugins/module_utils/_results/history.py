@@ -15,7 +15,7 @@ from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason
 from .._model.results import Link, MembershipResult, RunEvent, Step, TimedEvent
 from .events import Emit, run_event, with_time
-from .record import FLAPPING, MOST_KEPT, Earlier, RunRecord
+from .record import FLAPPING, MAX_ENTRIES, EarlierRun, RunRecord
 
 _REPEAT_INTERVAL = 3600.0
 """Seconds after which a flapping refusal is emitted again."""
@@ -34,15 +34,15 @@ class History:
     """
 
     def __init__(self, topology: str, full: bool, emit: Emit, verdict: Optional[str] = None) -> None:
-        self.record = RunRecord(topology, full, earlier=Earlier(verdict=verdict))
+        self.record = RunRecord(topology, full, earlier=EarlierRun(verdict=verdict))
         self._topology = topology
         self._full = full
         self._emit = emit
         self._diff_before: Optional[str] = None
-        self._connected: deque[Link] = deque(maxlen=MOST_KEPT)
-        self._pruned: deque[Link] = deque(maxlen=MOST_KEPT)
-        self._steps: deque[Step] = deque(maxlen=MOST_KEPT)
-        self._events: deque[TimedEvent] = deque(maxlen=MOST_KEPT)
+        self._connected: deque[Link] = deque(maxlen=MAX_ENTRIES)
+        self._pruned: deque[Link] = deque(maxlen=MAX_ENTRIES)
+        self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
+        self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
         self._outstanding: frozenset[_Key] = frozenset()
         self._presence = Presence()
         self._emitted_at: dict[Optional[str], float] = {}

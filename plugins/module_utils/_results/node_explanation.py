@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import Any, Callable, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple
 
 from .._drivers.base import Phase
-from .._model.addresses import same_text
+from .._model.addresses import normalize_host
 from .._model.endpoints import Endpoint
 from .._model.member_table import DEAD, RUNS, SILENT, UNSTARTED
 from .._model.names import has_port
@@ -20,9 +20,9 @@ from .._model.nodes import ADDRESSES, COMPLETE, Discovery, Node
 from .._model.observation import Observation, Unreachable
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
 from .._model.reasons import Reason
-from .._model.results import Story, StoryLine
+from .._model.results import ExplanationLine, NodeExplanation
 from .._model.suggestions import nearest
-from .causes import few, natural
+from .causes import abbreviate_names, natural_sorted
 
 DOCUMENTATION = "docs/docsite/rst"
 """The directory of the guides, relative to the installed collection."""
@@ -42,7 +42,7 @@ Advice = Tuple[str, Optional[str]]
 """The next step for the user, and the guide with more detail."""
 
 
-class Sight(NamedTuple):
+class RunSnapshot(NamedTuple):
     """Everything that one run observed about a topology, with the phases of its driver."""
 
     strategy: str
@@ -52,14 +52,14 @@ class Sight(NamedTuple):
     plan: Plan
 
 
-def nodes_meant(query: str, discovery: Discovery, observation: Observation) -> tuple[str, ...]:
+def matching_nodes(query: str, discovery: Discovery, observation: Observation) -> tuple[str, ...]:
     """Return the names of the nodes that match a user's query.
 
     The first kind of match that finds a node is used: the node's name; its host or an address; its basename or an
     attribute such as the pod name; the name under which the node answers.
     """
-    key = same_text(query)
-    names = natural({*discovery.names, *observation.members, *observation.unreachable})
+    key = normalize_host(query)
+    names = natural_sorted({*discovery.names, *observation.members, *observation.unreachable})
     by_name = {node.name: node for node in discovery.nodes}
     matchers: tuple[Callable[[str], Iterable[Any]], ...] = (
         lambda name: (name,),
@@ -70,7 +70,7 @@ def nodes_meant(query: str, discovery: Discovery, observation: Observation) -> t
     if query in names:
         return (query,)
     for matcher in matchers:
-        found = tuple(name for name in names if key in map(same_text, filter(None, matcher(name))))
+        found = tuple(name for name in names if key in map(normalize_host, filter(None, matcher(name))))
         if found:
             return found
     return ()
@@ -82,17 +82,19 @@ def unknown_node_message(query: str, names: Iterable[str]) -> str:
     return f"neither the source nor any member lists {query!r}" + (f"; did you mean {near}?" if near else "")
 
 
-def story(query: str, sight: Sight, resolved: Mapping[str, str]) -> Story:
+def explain_node(query: str, sight: RunSnapshot, resolved: Mapping[str, str]) -> NodeExplanation:
     """Build the explanation of one node, which is the result key ``story``.
 
-    :param query: see :func:`nodes_meant`.
+    :param query: see :func:`matching_nodes`.
     :param resolved: the addresses of each node for which the source gives a host name.
     """
-    names = nodes_meant(query, sight.discovery, sight.observation)
+    names = matching_nodes(query, sight.discovery, sight.observation)
     if len(names) == 1:
         lines = list(_lines(names[0], sight, resolved.get(names[0])))
     elif names:
-        lines = [_line("node", f"{query!r} matches several nodes: {few(names)}. Specify one of them", False)]
+        lines = [
+            _line("node", f"{query!r} matches several nodes: {abbreviate_names(names)}. Specify one of them", False)
+        ]
     else:
         known = {*sight.discovery.names, *sight.observation.members}
         lines = [
@@ -102,7 +104,7 @@ def story(query: str, sight: Sight, resolved: Mapping[str, str]) -> Story:
     return {"nodes": list(names), "lines": lines}
 
 
-def _lines(name: str, sight: Sight, resolved: Optional[str]) -> Iterator[StoryLine]:
+def _lines(name: str, sight: RunSnapshot, resolved: Optional[str]) -> Iterator[ExplanationLine]:
     observed, plan = sight.observation, sight.plan
     node = next((one for one in sight.discovery.nodes if one.name == name), None)
     why = observed.unreachable.get(name)
@@ -124,7 +126,7 @@ def _lines(name: str, sight: Sight, resolved: Optional[str]) -> Iterator[StoryLi
     yield from _advice_lines(_advice(node is not None, why, own, sight.phases))
 
 
-def _discovery_line(name: str, node: Optional[Node], sight: Sight) -> StoryLine:
+def _discovery_line(name: str, node: Optional[Node], sight: RunSnapshot) -> ExplanationLine:
     discovery = sight.discovery
     if node:
         record = [f"{key} {value}" for key, value in node.attributes.items() if _is_worth_showing(key, value)]
@@ -134,13 +136,13 @@ def _discovery_line(name: str, node: Optional[Node], sight: Sight) -> StoryLine:
     text = f"{sight.strategy} does not list it"
     others = [other for other, why in sight.observation.unreachable.items() if why.answers_as == name]
     if others:
-        text += f", but lists {few(others)}, which answers under this name"
+        text += f", but lists {abbreviate_names(others)}, which answers under this name"
     if discovery.status != COMPLETE:
         text += f"; the discovery is {discovery.status}: {'; '.join(discovery.reasons[:2])}"
     return _line("discovery", text, False)
 
 
-def _phase_lines(name: str, phases: Sequence[Phase], observed: Observation) -> Iterator[StoryLine]:
+def _phase_lines(name: str, phases: Sequence[Phase], observed: Observation) -> Iterator[ExplanationLine]:
     """Yield a line for each driver phase, up to and including the phase that failed."""
     why = observed.unreachable.get(name)
     if name not in observed.views and not why:
@@ -163,17 +165,17 @@ def _failed_phase(why: Optional[Unreachable], phases: Sequence[Phase]) -> Option
     return next((phase for phase in phases if phase.name == why.phase), None) if why.phase else phases[-1]
 
 
-def _peer_lines(name: str, observed: Observation) -> Iterator[StoryLine]:
+def _peer_lines(name: str, observed: Observation) -> Iterator[ExplanationLine]:
     others = {other: view for other, view in observed.views.items() if other != name}
     linked = [other for other, view in others.items() if name in view.linked]
     down = [other for other, view in others.items() if name in view.down]
     lacking = set(others).difference(linked, down)
     if linked or not down:
-        yield _line("listed by", few(linked) or "no member", bool(linked) or not others)
+        yield _line("listed by", abbreviate_names(linked) or "no member", bool(linked) or not others)
     if down:
-        yield _line("down for", few(down), False)
+        yield _line("down for", abbreviate_names(down), False)
     if lacking:
-        yield _line("not by", few(lacking), False)
+        yield _line("not by", abbreviate_names(lacking), False)
 
 
 def _describe_plan(name: str, actions: Sequence[Action]) -> str:
@@ -182,9 +184,12 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
         return "nothing to do"
     first = actions[0]
     if first.node != name:
-        return f"connect {few(action.node for action in actions)} from here: {first.detail or first.reason}"
+        return (
+            f"connect {abbreviate_names(action.node for action in actions)} from here: {first.detail or first.reason}"
+        )
+    observers = abbreviate_names(str(action.observer) for action in actions if action.kind == CONNECT)
     word = {
-        CONNECT: f"connect it from {few(str(action.observer) for action in actions if action.kind == CONNECT)}",
+        CONNECT: f"connect it from {observers}",
         PRUNE: "prune it",
         REFUSE: f"{first.refused} refused ({first.reason})",
         KEEP: f"keep it ({first.reason})",
@@ -207,7 +212,7 @@ def _advice(listed: bool, why: Optional[Unreachable], actions: Sequence[Action],
     return f"{belongs}run the playbook selfheal.cluster.converge", CONVERGE
 
 
-def _advice_lines(advice: Advice) -> List[StoryLine]:
+def _advice_lines(advice: Advice) -> List[ExplanationLine]:
     text, guide = advice
     return [_line("now", text, None), *([_line("see", f"{DOCUMENTATION}/{guide}", None)] if guide else [])]
 
@@ -239,5 +244,5 @@ def _is_worth_showing(key: str, value: Any) -> bool:
     return 0 < len(str(value)) <= _MAX_ATTRIBUTE_LENGTH
 
 
-def _line(part: str, text: str, good: Optional[bool]) -> StoryLine:
+def _line(part: str, text: str, good: Optional[bool]) -> ExplanationLine:
     return {"part": part, "text": text, "good": good}

@@ -20,29 +20,29 @@ from .._model.plan import CONNECT, KEEP, PRUNE, Action, Plan
 from .._model.reasons import Reason, Verdict
 from .._model.results import (
     Change,
+    CommonResult,
     Diff,
     InfoResult,
     Link,
-    MemberSeen,
+    MemberResult,
     MembershipResult,
-    MemorySeen,
     PlannedAction,
     RunEvent,
-    Seen,
+    StateSummary,
     Step,
-    TableSeen,
+    TableResult,
     VerdictEvent,
 )
 from .._planner.verdict import verdicts
 from .._rules.base import Rules
-from .causes import causes, few
-from .diagram import picture, table_picture
+from .causes import abbreviate_names, causes
+from .diagram import mesh_diagram, table_diagram
 from .events import Emit, Events, utc_now
 from .findings import IS_UNDER_WAY, PARTIAL_DISCOVERY, node_warnings, refusal_causes
 from .operations import verb_of
 from .waiting import report_waiting
 
-MOST_KEPT = 1000
+MAX_ENTRIES = 1000
 """A result keeps this many of the newest steps, events, connects and prunes. A loop emits each event at once."""
 
 SUMMARY_ABOVE = 50
@@ -54,14 +54,14 @@ FLAPPING = (Reason.NOT_YET, Reason.SAMPLES)
 _NOT_QUERIED = Discovery.failed(["the source was not queried"])
 
 
-class Earlier(NamedTuple):
+class EarlierRun(NamedTuple):
     """The last islands and the last verdict of an earlier run, each None if unknown."""
 
     islands: Optional[Sequence[Sequence[str]]] = None
     verdict: Optional[str] = None
 
 
-_NO_EARLIER_RUN = Earlier()
+_NO_EARLIER_RUN = EarlierRun()
 
 log = logging.getLogger(__name__)
 
@@ -80,7 +80,7 @@ class RunRecord:
         topology: str,
         full: bool,
         check_mode: bool = False,
-        earlier: Earlier = _NO_EARLIER_RUN,
+        earlier: EarlierRun = _NO_EARLIER_RUN,
         emit: Optional[Emit] = None,
     ) -> None:
         self.rounds = 0
@@ -95,12 +95,12 @@ class RunRecord:
         self._before: Optional[list[str]] = None
         self._predicted: Optional[Plan] = None
         self._under_way = False
-        self.state_summary: MemorySeen = {"folder": None, "missing": {}, "paused": None, "changed": None}
+        self.state_summary: StateSummary = {"folder": None, "missing": {}, "paused": None, "changed": None}
         self.past_changes: Sequence[Change] = ()
         self.lock_holder: Optional[str] = None
         self._connected: list[Action] = []
         self._pruned: list[Action] = []
-        self._steps: deque[Step] = deque(maxlen=MOST_KEPT)
+        self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self.events = Events(earlier.islands)
         self._verdict_before = earlier.verdict
         self._warnings: list[str] = []
@@ -118,7 +118,7 @@ class RunRecord:
 
     def record_plan(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
         self.discovery, self.observation, self._plan, self._rules = discovery, observation, plan, rules
-        self.events.saw(discovery.names, observation, plan)
+        self.events.record_observation(discovery.names, observation, plan)
         if self._before is None:
             self._before = self._picture(observation)
         if self._verdict_before is None:
@@ -153,7 +153,7 @@ class RunRecord:
 
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
         """Record the outcomes of the actions of a stage that were started."""
-        self.events.did(outcomes)
+        self.events.record_outcomes(outcomes)
         stage = self._steps[-1]["stage"] + 1 if self._steps else 1
         for action, outcome in outcomes.items():
             self._steps.append(_step(stage, action, outcome))
@@ -172,9 +172,9 @@ class RunRecord:
             self.warn(f"{action.node} was pruned: {action.detail}")
 
     @property
-    def for_next_run(self) -> Earlier:
+    def for_next_run(self) -> EarlierRun:
         """The baseline for the next run. What this run did not observe is carried over."""
-        return Earlier(self.events.islands, self._settled_verdict or self._verdict_before)
+        return EarlierRun(self.events.islands, self._settled_verdict or self._verdict_before)
 
     @property
     def outstanding(self) -> frozenset[str]:
@@ -206,7 +206,7 @@ class RunRecord:
         return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
 
     def unreachable_text(self) -> str:
-        return "; ".join(f"{few(names)}: {reason}" for names, reason in causes(self._unreachable()))
+        return "; ".join(f"{abbreviate_names(names)}: {reason}" for names, reason in causes(self._unreachable()))
 
     def _unreachable(self) -> dict[str, str]:
         return {name: why.reason for name, why in sorted(self.observation.unreachable.items())}
@@ -256,7 +256,7 @@ class RunRecord:
         texts = list(self._warnings)
         if discovery.status not in (COMPLETE, FAILED):
             texts.append(f"{PARTIAL_DISCOVERY}{'; '.join(discovery.reasons)}")
-        texts += plan.doubts
+        texts += plan.blockers
         texts += discovery.notes
         texts += [table.note for table in [self.observation.member_table] if table and table.note]
         texts += node_warnings(refusal_causes(plan), self._unreachable())
@@ -304,7 +304,7 @@ class RunRecord:
             return None
         return f"busy: {self.lock_holder} is changing this cluster, so nothing was changed. The next run will try again"
 
-    def _common_result(self, plan: Plan) -> Seen:
+    def _common_result(self, plan: Plan) -> CommonResult:
         discovery = self.discovery or _NOT_QUERIED
         return {
             "time": utc_now(),
@@ -312,7 +312,7 @@ class RunRecord:
             "verdict_reasons": list(self.verdicts),
             "converged": self._plan is not None and plan.converged and not self._under_way,
             "status": discovery.status,
-            "reasons": [*discovery.reasons, *plan.doubts, *filter(None, [self._busy])],
+            "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [self._busy])],
             "desired": sorted(discovery.names),
             "members": list(self.members),
             "views": self._views(),
@@ -353,8 +353,8 @@ class RunRecord:
     def _picture(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
         desired = self.discovery.names if self.discovery else frozenset()
         if self._keeps_table:
-            return table_picture(self._topology, desired, observation, predicted or Plan())
-        return picture(self._topology, desired, observation)
+            return table_diagram(self._topology, desired, observation, predicted or Plan())
+        return mesh_diagram(self._topology, desired, observation)
 
     def _diff(self) -> Diff:
         after = self.observation
@@ -373,14 +373,16 @@ def feasible(plan: Plan, observation: Observation) -> Plan:
 
     A run still tries those connects, because the node may have started since.
     """
-    down = frozenset(name for name, why in observation.unreachable.items() if why.hopeless)
+    down = frozenset(name for name, why in observation.unreachable.items() if why.is_down)
     if not down:
         return plan
     return replace(plan, actions=tuple(one for one in plan.actions if one.kind != CONNECT or one.node not in down))
 
 
 def _planned_steps(plan: Plan) -> list[Step]:
-    return [_step(number, action) for number, stage in enumerate(plan.stages, start=1) for action in stage][:MOST_KEPT]
+    return [_step(number, action) for number, stage in enumerate(plan.stages, start=1) for action in stage][
+        :MAX_ENTRIES
+    ]
 
 
 def _step(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step:
@@ -409,7 +411,7 @@ def _unfinished(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str
     return f"the outcome of {what} is unknown, so nothing more is changed in this run: {outcome.reason}"
 
 
-def _table(table: Optional[MemberTable]) -> Optional[TableSeen]:
+def _table(table: Optional[MemberTable]) -> Optional[TableResult]:
     if not table:
         return None
     return {
@@ -421,7 +423,7 @@ def _table(table: Optional[MemberTable]) -> Optional[TableSeen]:
     }
 
 
-def _member(entry: Entry, table: MemberTable) -> MemberSeen:
+def _member(entry: Entry, table: MemberTable) -> MemberResult:
     details = table.details.get(entry.name, Details())
     return {
         "name": entry.name,

@@ -12,7 +12,7 @@ from typing import Iterator, Optional
 from .._model.plan import CONNECT, PRUNE
 from .events import Emit, run_event, with_time
 
-QUIET = 5.0
+FIRST_REPORT_DELAY = 5.0
 """Seconds that a phase may take before the first ``waiting`` event."""
 _REPEAT_INTERVAL = 30.0
 _REASONS = {
@@ -28,7 +28,7 @@ _REASONS = {
 
 @contextmanager
 def report_waiting(phase: str, emit: Optional[Emit]) -> Iterator[None]:
-    """Emit a ``waiting`` event when the phase takes longer than QUIET, and repeat it while the phase lasts."""
+    """Emit a ``waiting`` event after FIRST_REPORT_DELAY, and repeat it while the phase lasts."""
     if not emit:
         yield
         return
@@ -42,7 +42,7 @@ def report_waiting(phase: str, emit: Optional[Emit]) -> Iterator[None]:
         emit(with_time(run_event("waiting", None, reason)))
         timer = loop.call_later(_REPEAT_INTERVAL, remind)
 
-    timer = loop.call_later(QUIET, remind)
+    timer = loop.call_later(FIRST_REPORT_DELAY, remind)
     try:
         yield
     finally:

@@ -46,12 +46,12 @@ def may_be_lost(data_name: str, accept_loss: Iterable[str]) -> bool:
     return any(fnmatchcase(data_name, pattern) for pattern in accept_loss)
 
 
-def busy(view: View) -> str:
+def busy_message(view: View) -> str:
     """Return the refusal message for a member whose membership process does not respond."""
     return f"{view.busy} on {view.observer} is busy or hung. No member is disconnected until it responds"
 
 
-def last_copy(only: Iterable[str], accept_loss: Iterable[str]) -> Optional[Obstacle]:
+def last_replica_obstacle(only: Iterable[str], accept_loss: Iterable[str]) -> Optional[Obstacle]:
     """Return an obstacle if removing a member would lose data that ``policy.accept_loss`` does not cover.
 
     :param only: the names of the data that cannot survive without this member.
@@ -108,7 +108,7 @@ class Rules:
         """
         raise NotImplementedError
 
-    def nobody_leaves(self, observation: Observation) -> Optional[Obstacle]:
+    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
         """Return the obstacle that currently blocks all removals, if any."""
         return None
 
@@ -119,7 +119,7 @@ class Rules:
             return None
         view = observation.views[reported_by]
         unfinished = f"{reported_by} has not finished adding or dropping the node. This clears when it has"
-        return Obstacle(Reason.UNSTEADY, busy(view) if view.busy else unfinished)
+        return Obstacle(Reason.UNSTEADY, busy_message(view) if view.busy else unfinished)
 
     def _refused_as_unsteady(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
         """Refuse to connect nodes that a member is still adding or dropping, because a connect would have no effect."""

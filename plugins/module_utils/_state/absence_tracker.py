@@ -12,8 +12,8 @@ from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
 from .._model.options import Topology
 from .._model.policy import Absence
-from .._planner.absence import Absences
-from .._planner.evidence import Caches
+from .._planner.absence import AbsenceCounter
+from .._planner.evidence import CacheDetector
 from .._strategies.registry import options_of
 from .claims import update_own_claims
 from .clock import iso_time, utc
@@ -25,12 +25,12 @@ class AbsenceTracker:
     """Records the topology's polls in the state file. ``caches`` tracks the TTL of every answer from the source."""
 
     def __init__(self, store: StateStore, topology: Topology) -> None:
-        self.caches = Caches()
+        self.caches = CacheDetector()
         self._store = store
         self._policy = topology.policy
         source = options_of(topology.source.strategy)
         self._may_sample = source.samples
-        self._has_cross_check = source.has_witness(topology.source.config)
+        self._has_cross_check = source.has_cross_check(topology.source.config)
         self._last_discovery_counted = False
 
     def record_discovery(self, discovery: Discovery, attempt: int = 0) -> None:
@@ -38,11 +38,11 @@ class AbsenceTracker:
 
         :param attempt: 0 for a round's first discovery. Later attempts also query the source's cross-check, if any.
         """
-        self.caches.saw(discovery.answers)
+        self.caches.record_answers(discovery.answers)
         now = self._store.clock()
 
         def change(state: State) -> None:
-            gap = 0.0 if state.looks.last is None else now.seconds - state.looks.last
+            gap = 0.0 if state.polls.last is None else now.seconds - state.polls.last
             state.began = now.seconds if state.ran is None else state.began
             state.ran = now.seconds
             state.left = {name: at for name, at in state.left.items() if name not in discovery.names}
@@ -51,16 +51,16 @@ class AbsenceTracker:
             update_own_claims(state, discovery, self._policy, gap if proves_absence else None, cross_checked)
 
         self._store.update(change, now)
-        self._last_discovery_counted = self._store.state.looks.last == now.seconds
+        self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
     def _count(self, discovery: Discovery, state: State, now: float) -> bool:
         """Count a complete discovery as a poll. Return False if it may be cached, unexpectedly empty, or a sample."""
-        self.caches.saw(state.longest.values())
+        self.caches.record_answers(state.longest.values())
         state.longest = dict(self.caches.longest)
         absences = self._absences(state)
-        absences.look(discovery, now)
-        state.looks = absences.looks
-        return state.looks.last == now and not absences.absence(now).samples
+        absences.record_poll(discovery, now)
+        state.polls = absences.polls
+        return state.polls.last == now and not absences.absence(now).samples
 
     def record_members(self, observation: Observation) -> None:
         """Record which nodes are members and which are running, right after a discovery."""
@@ -69,8 +69,10 @@ class AbsenceTracker:
             frozenset(observation.listed_as(name, state.known) for name in names)
             for names in (observation.members, observation.alive)
         )
-        if state.looks.missing or members - state.looks.listed:
-            self._store.update(lambda state: self._absences(state).saw(members, alive, self._last_discovery_counted))
+        if state.polls.missing or members - state.polls.listed:
+            self._store.update(
+                lambda state: self._absences(state).record_members(members, alive, self._last_discovery_counted)
+            )
 
     def evidence(self, claimed: Mapping[str, str]) -> Absence:
         """Return what the polls so far prove, together with the claims of other topologies, for the planner."""
@@ -82,9 +84,9 @@ class AbsenceTracker:
         return replace(found, state_problem=problem if store.file_problem else "")
 
     def missing_since(self, members: Sequence[str]) -> dict[str, str]:
-        now, missing = self._store.clock(), self._store.state.looks.missing
+        now, missing = self._store.clock(), self._store.state.polls.missing
         return {name: iso_time(now.wall_at(missing[name].since)) for name in members if name in missing}
 
-    def _absences(self, state: State) -> Absences:
+    def _absences(self, state: State) -> AbsenceCounter:
         policy = self._policy
-        return Absences(policy.absent_for_live, self.caches, self._may_sample, state.looks, policy.allow_empty)
+        return AbsenceCounter(policy.absent_for_live, self.caches, self._may_sample, state.polls, policy.allow_empty)

@@ -140,7 +140,7 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
         if not _is_within(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
             continue
         own = own or _read_own_state(folder, now)
-        is_other_cluster = _is_within(_ADDRESS_COMPARISON_WINDOW, state.looks.last, now) and _have_different_addresses(
+        is_other_cluster = _is_within(_ADDRESS_COMPARISON_WINDOW, state.polls.last, now) and _have_different_addresses(
             own.nodes, state.nodes
         )
         if not (is_other_cluster or _is_outdated_own_state(own, state, now)):

@@ -24,9 +24,9 @@ class TableState:
         self._is_overridden = False
 
     @property
-    def ours(self) -> AbstractSet[str]:
+    def added_members(self) -> AbstractSet[str]:
         """The IDs of the members that a run added and that have not started yet."""
-        return self._store.state.ours
+        return self._store.state.added_members
 
     @property
     def known(self) -> Mapping[str, str]:
@@ -63,14 +63,14 @@ class TableState:
         ours = frozenset(
             entry.id
             for entry in (table.entries if table else ())
-            if entry.state == UNSTARTED and (entry.id in self.ours or is_added(entry))
+            if entry.state == UNSTARTED and (entry.id in self.added_members or is_added(entry))
         )
 
         def change(state: State) -> None:
-            state.ours = ours
+            state.added_members = ours
             state.intent = None if clear_intent else state.intent
 
-        if ours != self.ours or (clear_intent and self.has_intent):
+        if ours != self.added_members or (clear_intent and self.has_intent):
             self._store.update(change)
 
     def store_intent(self, verb: str, node: str, asked: str) -> None:

@@ -50,7 +50,7 @@ class ClusterIdentity:
         if not known:
             is_stored = table.established
         elif _is_same(known, table):
-            is_stored = not table.doubt
+            is_stored = not table.blocker
         else:
             is_stored = may_replace and self._allows_new
         seen = KnownCluster(table.cluster_id, {entry.id: entry.name for entry in table.entries})

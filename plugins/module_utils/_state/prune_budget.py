@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import AbstractSet
 
-from .._model.policy import PRUNED_LATELY
+from .._model.policy import PRUNE_WINDOW
 from .schema import State
 from .store import StateStore
 
@@ -17,7 +17,7 @@ class PruneBudget:
         self._store = store
 
     def spent(self) -> frozenset[str]:
-        """Return the nodes that were pruned within PRUNED_LATELY."""
+        """Return the nodes that were pruned within PRUNE_WINDOW."""
         return frozenset(_recent(self._store.state, self._store.clock().seconds))
 
     def reserve(self, names: AbstractSet[str]) -> AbstractSet[str]:
@@ -48,4 +48,4 @@ class PruneBudget:
 
 
 def _recent(state: State, now: float) -> dict[str, float]:
-    return {name: at for name, at in state.pruned.items() if at > now - PRUNED_LATELY}
+    return {name: at for name, at in state.pruned.items() if at > now - PRUNE_WINDOW}

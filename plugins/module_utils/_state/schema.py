@@ -13,8 +13,8 @@ import json
 from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, FrozenSet, Iterable, List, Mapping, NamedTuple, Optional, Sequence
 
-from .._model.nodes import Answered
-from .._planner.absence import Listed, Looks, Missing, Return
+from .._model.nodes import SourceAnswer
+from .._planner.absence import ListedNodes, MissingMember, PollHistory, Reappearance
 from .clock import Moment
 
 VERSION = 1
@@ -56,9 +56,9 @@ class Intent(NamedTuple):
 
 
 class Unlisted(NamedTuple):
-    """How many consecutive polls (``looks``) have omitted a node, and the seconds counted towards its absence."""
+    """How many consecutive polls have omitted a node, and the seconds counted towards its absence."""
 
-    looks: int = 0
+    polls: int = 0
     seconds: float = 0.0
 
 
@@ -81,8 +81,8 @@ class State:
     """Everything that is stored about a topology between runs. Times are monotonic seconds, except in ``pause``.
 
     ``topology``: the topology's name.
-    ``looks``: the history of polls.
-    ``longest``: the answer with the longest TTL for each query; see :class:`Caches`.
+    ``polls``: the history of polls.
+    ``longest``: the answer with the longest TTL for each query; see :class:`CacheDetector`.
     ``nodes``: the nodes that the topology claims, with their addresses.
     ``unlisted``: the claimed nodes that recent polls have omitted.
     ``members``: the members that the last run observed.
@@ -90,7 +90,7 @@ class State:
     ``left``: when each node left the cluster, if no discovery has listed it since.
     ``changed``: when a run last changed the cluster.
     ``intent``: the last change to a member table, if it may still take effect.
-    ``ours``: the IDs of the members that a run added and that have not started yet.
+    ``added_members``: the IDs of the members that a run added and that have not started yet.
     ``known``: maps member IDs to their names in the source.
     ``ran``: the time of the last run, whatever its outcome.
     ``began``: the time of the first run, or None if an older version of the collection created the file.
@@ -98,8 +98,8 @@ class State:
     """
 
     topology: str = ""
-    looks: Looks = field(default_factory=Looks)
-    longest: Dict[str, Answered] = field(default_factory=dict)
+    polls: PollHistory = field(default_factory=PollHistory)
+    longest: Dict[str, SourceAnswer] = field(default_factory=dict)
     nodes: Dict[str, Optional[str]] = field(default_factory=dict)
     members: List[str] = field(default_factory=list)
     pruned: Dict[str, float] = field(default_factory=dict)
@@ -108,26 +108,26 @@ class State:
     pause: Optional[Pause] = None
     changed: Optional[float] = None
     intent: Optional[Intent] = None
-    ours: FrozenSet[str] = frozenset()
+    added_members: FrozenSet[str] = frozenset()
     known: Dict[str, str] = field(default_factory=dict)
     ran: Optional[float] = None
     unlisted: Dict[str, Unlisted] = field(default_factory=dict)
     began: Optional[float] = None
     cluster: Optional[KnownCluster] = None
 
-    def forget_looks(self) -> None:
+    def reset_polls(self) -> None:
         """Reset all absence counts, but keep the finding that the source returns samples."""
-        self.looks = Looks(sampled_until=self.looks.sampled_until, proof=self.looks.proof)
+        self.polls = PollHistory(sampled_until=self.polls.sampled_until, proof=self.polls.proof)
         self.unlisted = {}
 
     def catch_up(self, own: State) -> None:
         """Merge in the state that a run could not write earlier, and reset the absence counts."""
-        self.forget_looks()
+        self.reset_polls()
         self.nodes = {**self.nodes, **own.nodes}
         self.pruned = {name: max(at, self.pruned.get(name, at)) for name, at in {**self.pruned, **own.pruned}.items()}
         self.left = {**self.left, **own.left}
         self.intent = own.intent or self.intent
-        self.ours |= own.ours
+        self.added_members |= own.added_members
         self.known = {**self.known, **own.known}
         self.cluster = self.cluster or own.cluster
 
@@ -138,28 +138,28 @@ def encoded(state: State, now: Moment) -> bytes:
     def ago(at: float) -> float:
         return round(now.seconds - at, 3)
 
-    def encode_answers(answers: Iterable[Answered]) -> list[list[Any]]:
+    def encode_answers(answers: Iterable[SourceAnswer]) -> list[list[Any]]:
         return [[one.question, one.server, ago(one.asked), one.ttl] for one in answers]
 
-    looks = state.looks
-    all_names = frozenset().union(*(listed.names for listed in looks.lists))
+    polls = state.polls
+    all_names = frozenset().union(*(listed.names for listed in polls.lists))
     numbers = {name: number for number, name in enumerate(sorted(all_names))}
     content = {
         "version": VERSION,
         "topology": state.topology,
         "saved": {"boot": now.boot, "monotonic": now.seconds, "time": now.wall},
         "looks": {
-            "counted": round(looks.counted, 3),
-            "last": None if looks.last is None else ago(looks.last),
-            "answers": encode_answers(looks.answers),
-            "missing": {name: [off.counted_from, ago(off.since), off.ran] for name, off in looks.missing.items()},
+            "counted": round(polls.counted, 3),
+            "last": None if polls.last is None else ago(polls.last),
+            "answers": encode_answers(polls.answers),
+            "missing": {name: [off.counted_from, ago(off.since), off.ran] for name, off in polls.missing.items()},
             "nodes": list(numbers),
             "without": [
-                [ago(listed.at), sorted(numbers[name] for name in all_names - listed.names)] for listed in looks.lists
+                [ago(listed.at), sorted(numbers[name] for name in all_names - listed.names)] for listed in polls.lists
             ],
-            "returns": [[one.name, ago(one.since), ago(one.back)] for one in looks.returns],
-            "sampled_until": None if looks.sampled_until is None else ago(looks.sampled_until),
-            "proof": looks.proof,
+            "returns": [[one.name, ago(one.since), ago(one.back)] for one in polls.returns],
+            "sampled_until": None if polls.sampled_until is None else ago(polls.sampled_until),
+            "proof": polls.proof,
         },
         "longest": encode_answers(state.longest.values()),
         "nodes": state.nodes,
@@ -170,7 +170,7 @@ def encoded(state: State, now: Moment) -> bytes:
         "pause": list(state.pause) if state.pause else None,
         "changed": None if state.changed is None else ago(state.changed),
         "intent": [*state.intent[:3], ago(state.intent.at), *state.intent[4:]] if state.intent else None,
-        "ours": sorted(state.ours),
+        "ours": sorted(state.added_members),
         "known": state.known,
         "ran": None if state.ran is None else ago(state.ran),
         "unlisted": state.unlisted,
@@ -229,8 +229,8 @@ def _decode_state(found: Mapping[str, Any], now: Moment) -> State:
         {str(number): str(name) for number, name in found.get("known", {}).items()},
         None if ran is None else at(ran),
         {
-            str(name): Unlisted(int(looks), _decode_number(off))
-            for name, (looks, off) in found.get("unlisted", {}).items()
+            str(name): Unlisted(int(polls), _decode_number(off))
+            for name, (polls, off) in found.get("unlisted", {}).items()
         },
         None if began is None else at(began),
         _decode_cluster(found),
@@ -261,27 +261,27 @@ def _decode_number(value: Any) -> float:
     return float(value)
 
 
-def _decode_answers(found: Iterable[Any], at: Callable[[Any], float]) -> list[Answered]:
-    return [Answered(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in found]
+def _decode_answers(found: Iterable[Any], at: Callable[[Any], float]) -> list[SourceAnswer]:
+    return [SourceAnswer(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in found]
 
 
-def _decode_polls(found: Mapping[str, Any], at: Callable[[Any], float]) -> Looks:
+def _decode_polls(found: Mapping[str, Any], at: Callable[[Any], float]) -> PollHistory:
     all_names = [str(name) for name in found["nodes"]]
 
     def without(indexes: Any) -> frozenset[str]:
         lacking = {all_names[index] for index in indexes}
         return frozenset(name for name in all_names if name not in lacking)
 
-    return Looks(
+    return PollHistory(
         _decode_number(found["counted"]),
         None if found["last"] is None else at(found["last"]),
         _decode_answers(found["answers"], at),
         {
-            str(name): Missing(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
+            str(name): MissingMember(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
             for name, (counted_from, since, ran) in found["missing"].items()
         },
-        [Listed(at(ago), without(indexes)) for ago, indexes in found["without"]],
-        [Return(str(name), at(since), at(back)) for name, since, back in found["returns"]],
+        [ListedNodes(at(ago), without(indexes)) for ago, indexes in found["without"]],
+        [Reappearance(str(name), at(since), at(back)) for name, since, back in found["returns"]],
         None if found["sampled_until"] is None else at(found["sampled_until"]),
         str(found["proof"]),
     )

@@ -75,7 +75,7 @@ class StateFile:
                 "the collection, or use another directory"
             ) from error
         if is_outdated:
-            state.forget_looks()
+            state.reset_polls()
         return state
 
     def update(self, change: Callable[[State], None], now: Moment, synced: bool) -> State:
@@ -175,8 +175,8 @@ class StateStore:
         if not self._has_unwritten:
             # Discard the polls: while the file is unusable, no run can record that a node is listed again.
             self.state = stored or self.state
-            self.state.forget_looks()
+            self.state.reset_polls()
         elif stored:
             stored.catch_up(self.state)
-            stored.looks = self.state.looks
+            stored.polls = self.state.polls
             self.state = stored

@@ -9,7 +9,7 @@ import logging
 from typing import Callable, NamedTuple, Optional, Sequence
 
 from .._model.options import Topology
-from .._model.results import MemorySeen
+from .._model.results import StateSummary
 from .absence_tracker import AbsenceTracker
 from .claims import ForeignClaims, ReadClaims, read_claims
 from .clock import Moment, now, utc
@@ -68,7 +68,7 @@ class TopologyState:
         """The topology's own directory, or None if nothing outlives this process."""
         return self.store.file.folder if self.store.file else None
 
-    def summary(self, members: Sequence[str]) -> MemorySeen:
+    def summary(self, members: Sequence[str]) -> StateSummary:
         """Return the result key ``memory``."""
         return {
             "folder": self.folder,

@@ -8,7 +8,16 @@ from __future__ import annotations
 from functools import partial
 from typing import Any, Callable, Iterable, Mapping, Optional, Sequence
 
-from .._model.addresses import Ip, Prefix, ip_of, may_stand_for, prefixes_in, stands_for, text_of, why_no_host
+from .._model.addresses import (
+    Ip,
+    Prefix,
+    embedded_ipv4,
+    ip_of,
+    nat64_prefixes,
+    possible_embedded_ipv4,
+    text_of,
+    why_unusable,
+)
 from .._model.names import name_of
 from .._model.nodes import Discovery, Node
 from .._model.options import Option, StrategyOptions, basename
@@ -55,7 +64,7 @@ def nodes_of(
         that is also listed under a NAT64 or IPv4-mapped address gets one node, with its IPv4 address.
     """
     ips = sorted(set(map(ip_of, addresses)))
-    problems = {ip: problem for ip in ips if (problem := why_no_host(ip))}
+    problems = {ip: problem for ip in ips if (problem := why_unusable(ip))}
     if problems:
         ips = [ip for ip in ips if ip not in problems]
     nodes = []
@@ -70,12 +79,12 @@ def _drop_translated_ipv4(ips: Sequence[Ip], prefixes: Prefixes) -> Sequence[Ip]
     if not 0 < len(ipv4) < len(ips):
         return ips
     ipv6 = [ip.number for ip in ips if ip.version == 6]
-    translated = {number for number in ipv6 if not ipv4.isdisjoint(stands_for(number))}
-    if any(number not in translated and not ipv4.isdisjoint(may_stand_for(number)) for number in ipv6):
+    translated = {number for number in ipv6 if not ipv4.isdisjoint(embedded_ipv4(number))}
+    if any(number not in translated and not ipv4.isdisjoint(possible_embedded_ipv4(number)) for number in ipv6):
         known = prefixes()
-        translated.update(number for number in ipv6 if not ipv4.isdisjoint(stands_for(number, known)))
+        translated.update(number for number in ipv6 if not ipv4.isdisjoint(embedded_ipv4(number, known)))
     return [ip for ip in ips if ip.version == 4 or ip.number not in translated]
 
 
 def _nat64_prefixes(config: Mapping[str, Any], result: QueryResult) -> Sequence[Prefix]:
-    return prefixes_in(result.query_optional("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))
+    return nat64_prefixes(result.query_optional("AAAA", _IPV4_ONLY, "AAAA", config["tcp"]))

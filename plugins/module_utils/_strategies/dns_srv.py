@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping, Optional, Sequence
 
-from .._model.addresses import same_text, usable
+from .._model.addresses import normalize_host, usable
 from .._model.errors import OptionError
 from .._model.names import name_of
 from .._model.nodes import ADDRESSES, Discovery, Node
@@ -45,7 +45,7 @@ def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query
     if "SRV" not in result.answers:
         return result.discovery([])
     service, answer = service_of(query), result.answers["SRV"]
-    if service and any(same_text(record.target) == service for record in answer.records):
+    if service and any(normalize_host(record.target) == service for record in answer.records):
         return Discovery.failed([f"{option}: {not_headless_message(service)}"])
     nodes, left_out = nodes_of(config["node_basename"], answer, several_ports=service is not None, query=query)
     return result.discovery(nodes, left_out)

@@ -15,7 +15,7 @@ from typing import Any, Iterator, Mapping, Optional, Sequence, Tuple, Union
 
 from .._erldist import epmd
 from .._io.text import decode_file
-from .._model.addresses import same_text
+from .._model.addresses import normalize_host
 from .._model.errors import DiscoveryError, OptionError, UnreachableError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
@@ -179,7 +179,7 @@ def parse(text: str) -> list[str]:
             check_node_name(NAME, f"name@{name}")
         except OptionError:
             raise DiscoveryError(f"{_line(text, offset)}: invalid host name") from None
-        key = same_text(name)
+        key = normalize_host(name)
         places.setdefault(key, offset)
         if hosts.setdefault(key, name) != name:
             other = _line(text, places[key])

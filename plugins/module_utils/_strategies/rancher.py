@@ -16,8 +16,8 @@ import socket
 from typing import Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
-from .._io.threads import within
-from .._model.addresses import ip_of, text_of, why_no_host
+from .._io.threads import run_with_timeout
+from .._model.addresses import ip_of, text_of, why_unusable
 from .._model.endpoints import port_of
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import name_of
@@ -96,7 +96,7 @@ class _MetadataRequest:
         :raises DiscoveryError: the response is incomplete after ``timeout`` seconds, or its status is not 200.
         """
         try:
-            return within(timeout, lambda: self._request(timeout), self._abort)
+            return run_with_timeout(timeout, lambda: self._request(timeout), self._abort)
         except (TimeoutError, socket.timeout):
             raise DiscoveryError(f"no complete response within {timeout:g} s (config.timeout)") from None
         except http.client.IncompleteRead:
@@ -223,7 +223,7 @@ def _node(basename: Optional[str], container: Mapping[str, Any]) -> Node:
     except ValueError:
         raise _UnusableContainer(f"{subject}: {ips[0][:80]!r} is not an address") from None
     address = text_of(ip)
-    problem = why_no_host(ip)
+    problem = why_unusable(ip)
     if problem:
         raise _UnusableContainer(f"{subject}: {address}: {problem}")
     name = name_of("Rancher", basename, address)

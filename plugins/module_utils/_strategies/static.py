@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Optional
 
-from .._model.addresses import same_address, same_text
+from .._model.addresses import normalize_address, normalize_host
 from .._model.endpoints import Endpoint, endpoint_in, has_credentials, parse_endpoint, port_of
 from .._model.errors import OptionError
 from .._model.names import check_name, has_port
@@ -139,6 +139,8 @@ def _key(name: str) -> str:
     """
     base, at, host = name.rpartition("@")
     if at:
-        return f"{base}@{same_text(host)}"
+        return f"{base}@{normalize_host(host)}"
     endpoint = endpoint_in(name)
-    return f"{same_address(endpoint.host)} {endpoint.port}" if endpoint and endpoint.port else same_address(name)
+    return (
+        f"{normalize_address(endpoint.host)} {endpoint.port}" if endpoint and endpoint.port else normalize_address(name)
+    )

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery, Node
-from .._inventory.inert import inert
+from .._inventory.inert import escape_templates
 
 STARTED = "started"
 CHANGED = "changed"
@@ -84,7 +84,7 @@ class MembershipDiff:
         event: SourceEvent = {"topology": self._topology, "event": kind}
         if self._last is not None:
             event["status"] = self._last.status
-            event["reasons"] = [inert(reason) for reason in self._last.reasons]
+            event["reasons"] = [escape_templates(reason) for reason in self._last.reasons]
         if self.is_empty:
             event["empty"] = True
             event["reasons"].append(EMPTY_SOURCE_MESSAGE)
@@ -100,7 +100,7 @@ def _as_dict(node: Node) -> dict[str, Any]:
     Anyone who can write to the source controls the attributes, and ansible-rulebook passes events as extra variables,
     which Ansible evaluates as templates.
     """
-    return {"name": node.name, "address": node.address and inert(node.address), "state": node.state}
+    return {"name": node.name, "address": node.address and escape_templates(node.address), "state": node.state}
 
 
 def _compared_fields(node: Node) -> tuple[str, str | None, int | None]:

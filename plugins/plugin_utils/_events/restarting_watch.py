@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Callable
 
 from ...module_utils._model.options import Source
-from ...module_utils._reconcile.pace import Retries
+from ...module_utils._reconcile.pace import Backoff
 from ...module_utils._strategies.registry import watch
 
 
@@ -22,14 +22,14 @@ async def keep_watching(
 
     :param longest: the maximum delay in seconds before a watch is restarted.
     """
-    retries = Retries()
+    retries = Backoff()
     reported: str | None = None
 
     def on_change() -> None:
         nonlocal retries, reported
         if reported is not None:
             on_message("the watch is restored")
-        retries, reported = Retries(), None
+        retries, reported = Backoff(), None
         changed()
 
     while True:

@@ -22,8 +22,8 @@ from ...module_utils._kubernetes.watch import until_one_fails
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ...module_utils._model.options import Source
-from ...module_utils._reconcile.pace import Pace, Retries, pace_of, wait_until_due
-from .._inventory.source_options import PluginError, discovery_from, masked_error, plain
+from ...module_utils._reconcile.pace import Backoff, LoopTiming, loop_timing_of, wait_until_due
+from .._inventory.source_options import PluginError, discovery_from, masked_error, without_tags
 from .membership_changes import EMPTY_SOURCE_MESSAGE, MembershipDiff, SourceEvent
 from .restarting_watch import keep_watching
 from .topologies import source_of_topology, sources_in
@@ -51,7 +51,7 @@ class Queue(Protocol):
 class Timing:
     """The timing of one topology's events. ``pause`` and ``repeat`` are in seconds; 0 means never to repeat."""
 
-    pace: Pace
+    pace: LoopTiming
     pause: float
     repeat: float
 
@@ -78,7 +78,7 @@ def _validate(args: Mapping[str, Any]) -> dict[str, Any]:
     validator = ArgumentSpecValidator(
         SPEC, mutually_exclusive=[_TOPOLOGY_ARGUMENTS], required_one_of=[_TOPOLOGY_ARGUMENTS]
     )
-    result = validator.validate(plain(args))
+    result = validator.validate(without_tags(args))
     if result.error_messages:
         raise PluginError("; ".join(result.error_messages))
     options: dict[str, Any] = result.validated_parameters
@@ -99,7 +99,7 @@ def _inline_sources(topologies: Mapping[str, Any]) -> list[Source]:
 
 def _timing_of(source: Source, options: Mapping[str, Any]) -> Timing:
     try:
-        pace = pace_of(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
+        pace = loop_timing_of(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
     except ClusterError as error:
         raise PluginError(f"topology {source.topology!r}: {error}") from None
     return Timing(pace, options["pause"], options["repeat"])
@@ -127,7 +127,7 @@ class TopologyWatcher:
 
     async def _discover_repeatedly(self) -> None:
         now = asyncio.get_running_loop().time
-        last_event, retries = now(), Retries()
+        last_event, retries = now(), Backoff()
         while True:
             began = now()
             # A change from here on may be missing from this discovery, so it has to trigger the next one.

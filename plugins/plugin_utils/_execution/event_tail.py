@@ -70,7 +70,7 @@ class EventTailer:
             return True
         *lines, self._partial_line = (self._partial_line + data).split(b"\n")
         for line in lines:
-            text = shown(line)
+            text = format_event(line)
             if text:
                 self._show(text)
         return bool(data)
@@ -104,7 +104,7 @@ def show(line: str) -> None:
     Display().display(line, color=C.config.get_config_value("COLOR_CHANGED"), stderr=True)
 
 
-def shown(line: bytes) -> str | None:
+def format_event(line: bytes) -> str | None:
     """Format a JSON event as a readable line without control characters. Return None if it is not an event."""
     try:
         event: Any = json.loads(line)

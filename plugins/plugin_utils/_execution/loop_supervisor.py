@@ -17,7 +17,7 @@ from ...module_utils._config.topology import fail_on_of, topology_of
 from ...module_utils._config.values import duration_of
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._module import Request
-from ...module_utils._reconcile.pace import Pace, Retries, pace_of
+from ...module_utils._reconcile.pace import Backoff, LoopTiming, loop_timing_of
 from ...module_utils._reconcile.runs import check_rounds
 from ...module_utils._results.events import run_event, with_time
 from ...module_utils._results.events_file import EventsFile
@@ -45,7 +45,7 @@ def supervise_loop(
     A loop with an invalid option is not retried.
     """
     end = time.monotonic() + loop_seconds(request.params["duration"])
-    retries, params = Retries(), request.params
+    retries, params = Backoff(), request.params
     earlier: dict[str, Any] = {}
     while True:
         began = time.monotonic()
@@ -82,11 +82,11 @@ def report_failure(events_file: str, topology: str, message: str, is_final: bool
         EventsFile(topology, events_file, lambda shown: shown).append(described)
 
 
-def _pace_of(request: Request) -> Pace | None:
+def _pace_of(request: Request) -> LoopTiming | None:
     """Return the loop's timing, or None if an option is invalid."""
     try:
         fail_on_of(request.params["fail_on"])
         check_rounds(request.params["max_rounds"])
-        return pace_of(topology_of(request.params).source, request.params)
+        return loop_timing_of(topology_of(request.params).source, request.params)
     except ClusterError:
         return None

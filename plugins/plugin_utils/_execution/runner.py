@@ -27,7 +27,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._io.sharing import sharing
 from ...module_utils._module import Command, Request, execute
-from ...module_utils._reconcile.signals import ending_threads
+from ...module_utils._reconcile.signals import cancel_threads_on_signal
 from .child_process import ChildProcess, Send
 from .interruption import supervising_runner
 from .loop_supervisor import loop_seconds, report_failure, supervise_loop
@@ -78,7 +78,7 @@ def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send
     open_files = _raise_open_files_limit()
     limit = len(requests) if has_loops else max(1, min(_MAX_THREADS, open_files // _OPEN_FILES_PER_RUN))
     first, waiting = list(requests.items())[:limit], deque(list(requests.items())[limit:])
-    with sharing(), _shared_watches(has_loops and len(requests) > 1), ending_threads() as is_interrupted:
+    with sharing(), _shared_watches(has_loops and len(requests) > 1), cancel_threads_on_signal() as is_interrupted:
 
         def result_for(request: Request) -> dict[str, Any]:
             if is_interrupted():

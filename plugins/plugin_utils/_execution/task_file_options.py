@@ -12,7 +12,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER
 from ...module_utils._config.policy_options import POLICY_SPEC, check_protect, policy_of, policy_warnings
-from ...module_utils._config.topology import check_taken, pause_of, watch_of
+from ...module_utils._config.topology import check_supported, pause_of, watch_of
 from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
@@ -20,7 +20,7 @@ from ...module_utils._results.findings import without_findings
 from ...module_utils._rules.declared import DeclaredFacts, rules_of
 from ...module_utils._strategies.registry import options_of
 from .._inventory.cluster_file import FACTS_SPEC
-from .._inventory.source_options import PluginError, checked, plain, source_from
+from .._inventory.source_options import PluginError, source_from, validate_options, without_tags
 from .task_file_steps import next_step
 
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
@@ -48,9 +48,9 @@ def step_for(
     """
     try:
         source = source_from(topology, {"strategy": strategy, "config": config or {}})
-        given = checked(topology, _OPTIONS_SPEC, options)
+        given = validate_options(topology, _OPTIONS_SPEC, options)
         rules = rules_of(DeclaredFacts(**given.pop("facts")))
-        check_taken("task files", OPTIONS, given)
+        check_supported("task files", OPTIONS, given)
         policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_lack_live)
         check_protect(policy.protect)
         unused = tuple(policy_warnings(policy, "task files"))
@@ -60,7 +60,7 @@ def step_for(
         wanted = Topology(
             source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(given.pop("paused_until")), warnings=unused
         )
-        step, warnings = next_step(plain(log), wanted, rules, **given)
+        step, warnings = next_step(without_tags(log), wanted, rules, **given)
     except ClusterError as error:
         problem = f"topology {topology!r}: {error}"
     except (PluginError, ValueError) as error:

@@ -14,17 +14,17 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from ...module_utils._drivers.tasks import TaskDriver, Tasks, observation_of
+from ...module_utils._drivers.tasks import TaskDriver, Tasks, parse_observation
 from ...module_utils._model.errors import RoundAborted, RoundError
 from ...module_utils._model.nodes import Discovery, Node
 from ...module_utils._model.observation import Observation
 from ...module_utils._model.options import Topology
 from ...module_utils._model.plan import Action
-from ...module_utils._model.results import Returned
+from ...module_utils._model.results import ModuleResult
 from ...module_utils._reconcile.reconciler import Reconciler
-from ...module_utils._reconcile.runs import check_rounds, failing_on, run_to_result
+from ...module_utils._reconcile.runs import check_rounds, run_to_result, run_with_fail_on
 from ...module_utils._results.discovery_data import discovery_of
-from ...module_utils._results.record import Earlier, RunRecord
+from ...module_utils._results.record import EarlierRun, RunRecord
 from ...module_utils._rules.base import Rules
 from ...module_utils._state.replay import Replay
 from ...module_utils._state.topology_state import open_state
@@ -50,7 +50,7 @@ def next_step(
     inspect: bool = False,
     memory: str | None = None,
     learned: Sequence[Any] = (),
-) -> Returned:
+) -> ModuleResult:
     """Replay the log and return the next step for the role's tasks.
 
     :param log: the completed steps. Each entry has its ``step``. A discover entry adds ``listing``. A list entry adds
@@ -67,7 +67,7 @@ def next_step(
     check_rounds(max_rounds)
     replay = Replay(learned)
     state = open_state(topology, memory, backend=replay.backend())
-    record = RunRecord(topology.name, full, check_mode, Earlier(verdict=None if inspect else state.run_log.verdict))
+    record = RunRecord(topology.name, full, check_mode, EarlierRun(verdict=None if inspect else state.run_log.verdict))
     logged = _LoggedTasks(log, record, replay)
     driver = TaskDriver(logged, rules)
 
@@ -77,20 +77,20 @@ def next_step(
 
     reconciler = Reconciler(topology, driver, record, discover_from_log, state)
     try:
-        values, warnings = failing_on(
+        values, warnings = run_with_fail_on(
             fail_on,
             lambda: run_to_result(
                 reconciler.inspect if inspect else lambda: reconciler.converge(check_mode, max_rounds),
-                lambda: Returned(record.info_result() if inspect else record.membership_result(), record.warnings),
+                lambda: ModuleResult(record.info_result() if inspect else record.membership_result(), record.warnings),
             ),
         )
     except _StepNeeded as needed:
-        return Returned({**needed.step, "learned": replay.learned})
+        return ModuleResult({**needed.step, "learned": replay.learned})
     except RoundError as error:
         problem = f"topology {topology.name!r}: {error}"
         failed = {**_without_timings(error.result), "failed": True, "msg": problem}
-        return Returned({"step": FAIL, "msg": problem, "result": failed}, error.warnings)
-    return Returned({"step": END, "result": {**_without_timings(values), "failed": False}}, warnings)
+        return ModuleResult({"step": FAIL, "msg": problem, "result": failed}, error.warnings)
+    return ModuleResult({"step": END, "result": {**_without_timings(values), "failed": False}}, warnings)
 
 
 def _without_timings(result: Mapping[str, Any]) -> dict[str, Any]:
@@ -129,7 +129,7 @@ class _LoggedTasks(Tasks):
         if entry.get("problem"):
             raise RoundAborted(f"list_nodes_tasks failed, {self._record.changed_clause}: {entry['problem']}")
         try:
-            return observation_of(entry.get("views"), entry.get("unreachable"), entry.get("down"), desired)
+            return parse_observation(entry.get("views"), entry.get("unreachable"), entry.get("down"), desired)
         except ValueError as error:
             raise RoundAborted(
                 f"list_nodes_tasks set invalid variables, {self._record.changed_clause}: {error}"

@@ -18,11 +18,11 @@ from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
-from ...module_utils._config.topology import check_taken, fail_on_of, watch_of
+from ...module_utils._config.topology import check_supported, fail_on_of, watch_of
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._drivers import tasks
 from ...module_utils._model.errors import OptionError
-from ...module_utils._model.options import CALLS, check_known, check_own
+from ...module_utils._model.options import CALLS, check_known, check_option_names
 from ...module_utils._model.suggestions import did_you_mean
 from ...module_utils._strategies import registry as strategies
 from .source_options import PluginError, secrets_in
@@ -130,13 +130,13 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
     strategy = known["strategy"]
     if strategy is not None:
         check_known("strategy", strategy, strategies.NAMES)
-        check_own("config", strategy, strategies.options_of(strategy), _keys(options.get("config")))
+        check_option_names("config", strategy, strategies.options_of(strategy), _keys(options.get("config")))
     if known.get("watch") is not None:
         watch_of(known["watch"])
     fail_on = known.get("fail_on") or ()
     fail_on_of([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASK_FILE_OPTIONS):
-        check_taken("task files", tasks.OPTIONS, known)
+        check_supported("task files", tasks.OPTIONS, known)
     elif any(options.get(key) for key in _DRIVER_OPTIONS):
         _check_driver(options, known)
 
@@ -146,8 +146,8 @@ def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     if driver is not None:
         check_known("driver", driver, drivers.NAMES)
         chosen = drivers.options_of(driver)
-        check_own("driver_config", driver, chosen, _keys(options.get("driver_config")))
-        check_taken(f"driver {driver!r}", chosen, known)
+        check_option_names("driver_config", driver, chosen, _keys(options.get("driver_config")))
+        check_supported(f"driver {driver!r}", chosen, known)
 
 
 def _keys(given: Any) -> list[str]:

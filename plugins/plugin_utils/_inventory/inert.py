@@ -10,6 +10,6 @@ import re
 _TEMPLATE = re.compile(r"\{(?=[{%#])")
 
 
-def inert(text: str) -> str:
+def escape_templates(text: str) -> str:
     """Break up every Jinja opening delimiter in the text, so that it cannot be evaluated as a template."""
     return _TEMPLATE.sub("{ ", text)

@@ -38,12 +38,12 @@ class PluginError(Exception):
         self.option = option
 
 
-def checked(topology: str, spec: Spec, params: Mapping[str, Any]) -> dict[str, Any]:
+def validate_options(topology: str, spec: Spec, params: Mapping[str, Any]) -> dict[str, Any]:
     """Validate options as a module's argument spec does: types, choices, required and unknown options.
 
     :raises PluginError: the options do not fit the spec.
     """
-    given = plain(params)
+    given = without_tags(params)
     result = ArgumentSpecValidator(spec).validate(given)
     if result.error_messages:
         unknown = list(unknown_options(spec, given))
@@ -59,7 +59,7 @@ def source_from(topology: str, params: Mapping[str, Any]) -> Source:
     :param params: ``strategy`` and ``config``, with templates resolved.
     :raises PluginError: an option is unknown, missing or invalid.
     """
-    valid = checked(topology, DISCOVERY_SPEC, {**params, "topology": topology})
+    valid = validate_options(topology, DISCOVERY_SPEC, {**params, "topology": topology})
     return _call_with_masked_errors(topology, params, lambda: source_of(valid))
 
 
@@ -81,10 +81,10 @@ def nodes_with_warnings(topology: str, discovery: Discovery) -> list[dict[str, A
         Display().warning(f"topology {topology!r}: {note}")
     if discovery.status != COMPLETE:
         Display().warning(f"topology {topology!r}: the discovery is {discovery.status}: {'; '.join(discovery.reasons)}")
-    return [plain(node.as_dict()) for node in discovery.nodes]
+    return [without_tags(node.as_dict()) for node in discovery.nodes]
 
 
-def plain(value: Any) -> Any:
+def without_tags(value: Any) -> Any:
     """Return a copy without Ansible's data tags, so that nothing in it is evaluated as a template later."""
     return json.loads(json.dumps(value, default=str))
 
@@ -124,7 +124,7 @@ def digest_of(topology: str, params: Mapping[str, Any]) -> str:
     request = [topology, params]
     if params["strategy"] == "kubernetes":
         request.append(_api_server(params["config"] or {}))
-    return sha256(json.dumps(plain(request), sort_keys=True).encode()).hexdigest()[:16]
+    return sha256(json.dumps(without_tags(request), sort_keys=True).encode()).hexdigest()[:16]
 
 
 def _api_server(config: Mapping[str, Any]) -> Any:

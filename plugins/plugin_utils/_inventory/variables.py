@@ -17,7 +17,7 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ...module_utils._config.values import list_of
-from ...module_utils._model.suggestions import SLIP, edits, nearest
+from ...module_utils._model.suggestions import MAX_TYPO_EDITS, edit_distance, nearest
 from .cluster_file import TOPOLOGY_KEYS
 
 OWN_VARIABLES_OPTION = "topology_own_variables"
@@ -122,12 +122,12 @@ def _typo_of_role(name: str) -> str | None:
     return f"{word}_{meant}" if meant else None
 
 
-def _near_miss(part: str, known: Iterable[str], max_distance: int = SLIP) -> str | None:
+def _near_miss(part: str, known: Iterable[str], max_distance: int = MAX_TYPO_EDITS) -> str | None:
     """Return the known word of which ``part`` is a typo.
 
     In a short word, one replaced letter often makes another ordinary word, such as ``code`` from ``mode``.
     """
-    limit = max(1, min(SLIP, len(part) // 3))
+    limit = max(1, min(MAX_TYPO_EDITS, len(part) // 3))
     if limit == 1:
         known = (one for one in known if len(one) != len(part) or sorted(one) == sorted(part))
     return nearest(part, known, min(limit, max_distance))
@@ -138,21 +138,25 @@ def _topology_variable_error(name: str) -> str | None:
     """Return the error for a name that looks like a misspelt topology variable, or None."""
     word = _first_word(name)
     distance = _distance_to_prefix(word)
-    rest = _CAMEL_CASE.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._") if distance <= SLIP else ""
+    rest = (
+        _CAMEL_CASE.sub("_", name[len(word) :]).replace("-", "_").lower().lstrip("._")
+        if distance <= MAX_TYPO_EDITS
+        else ""
+    )
     if not rest:
         return None
     inside = _NESTED_KEY.fullmatch(rest)
     if inside and inside["joint"] == ".":
         return _nested_key_error(inside["option"], inside["key"])
     options = (*TOPOLOGY_KEYS, "directory", "name")
-    if meant := _near_miss(re.sub("ies$", "y", rest), options, SLIP - distance):
+    if meant := _near_miss(re.sub("ies$", "y", rest), options, MAX_TYPO_EDITS - distance):
         return f"is not a topology variable; did you mean {_PREFIX}{meant}?"
     if distance:
         return None
     for option, keys in _NESTED_KEYS.items():
         key = rest.removeprefix(f"{option}_")
         # An ignored policy key could cause a member to be removed, so near misses of policy keys count too.
-        if meant := _near_miss(key, keys, SLIP if option == "policy" or key != rest else 0):
+        if meant := _near_miss(key, keys, MAX_TYPO_EDITS if option == "policy" or key != rest else 0):
             return _nested_key_error(option, meant)
     return None
 
@@ -173,7 +177,7 @@ def _first_word(name: str) -> str:
 @lru_cache(maxsize=256)
 def _distance_to_prefix(word: str) -> int:
     """Return the edit distance from the word to ``topology``. It is cached, since many names share a first word."""
-    return edits(word, _TOPOLOGY)
+    return edit_distance(word, _TOPOLOGY)
 
 
 def _globs_of(value: Any) -> list[str]:

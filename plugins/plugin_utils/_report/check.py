@@ -13,9 +13,9 @@ from ...module_utils._io.text import printable
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
 from .findings import reasons
 from .markup import clipped
-from .reading import TopologyReading, by_name
+from .reading import TopologyResult, by_name
 from .table import TableLine, nodes_of
-from .words import BAD, GOOD, WARN, sentence_of, status_of
+from .words import BAD, GOOD, WARN, status_of, summary_of
 
 OK, NOT_WHOLE, UNDETERMINED = 0, 2, 4
 """The exit codes. Ansible exits with 2 if a host failed and with 4 if a host is unreachable, which takes precedence."""
@@ -23,7 +23,7 @@ _LEVELS = {OK: GOOD, NOT_WHOLE: WARN, UNDETERMINED: BAD}
 _MAX_LINE_LENGTH = 500
 
 
-def code_of(reading: TopologyReading, allow: Collection[str] = ()) -> int:
+def exit_code_of(reading: TopologyResult, allow: Collection[str] = ()) -> int:
     """Return the exit code for one topology.
 
     :param allow: the verdicts to accept in addition to ``whole``.
@@ -37,26 +37,26 @@ def code_of(reading: TopologyReading, allow: Collection[str] = ()) -> int:
     return OK if reading.verdict == Verdict.WHOLE else NOT_WHOLE
 
 
-def line_of(reading: TopologyReading) -> str:
+def line_of(reading: TopologyResult) -> str:
     """Return one line with the topology, its verdict, the affected nodes, and the causes if they fit."""
     start = f"{reading.topology}: {status_of(reading).label}: "
-    line = printable(start + sentence_of(reading))
+    line = printable(start + summary_of(reading))
     if len(line) > _MAX_LINE_LENGTH:
-        return clipped(printable(start + sentence_of(reading, with_causes=False)), _MAX_LINE_LENGTH)
+        return clipped(printable(start + summary_of(reading, with_causes=False)), _MAX_LINE_LENGTH)
     why = printable("; ".join(finding.text for finding in reasons(reading)))
     longer = f"{line} Cause: {why}."
     return longer if why and len(longer) <= _MAX_LINE_LENGTH else line
 
 
-def check_lines(readings: Sequence[TopologyReading], allow: Collection[str] = ()) -> list[TableLine]:
+def check_lines(readings: Sequence[TopologyResult], allow: Collection[str] = ()) -> list[TableLine]:
     """Return one line per topology, sorted naturally by name."""
-    return [TableLine(line_of(reading), _LEVELS[code_of(reading, allow)]) for reading in by_name(readings)]
+    return [TableLine(line_of(reading), _LEVELS[exit_code_of(reading, allow)]) for reading in by_name(readings)]
 
 
-def document(readings: Sequence[TopologyReading], allow: Collection[str], time: str) -> str:
+def check_json(readings: Sequence[TopologyResult], allow: Collection[str], time: str) -> str:
     """Return the check's outcome as JSON, with the overall exit ``code`` and the details of each topology."""
     ordered = by_name(readings)
-    codes = [code_of(reading, allow) for reading in ordered]
+    codes = [exit_code_of(reading, allow) for reading in ordered]
     content = {
         "time": time,
         "code": max(codes, default=OK),
@@ -65,12 +65,12 @@ def document(readings: Sequence[TopologyReading], allow: Collection[str], time: 
     return f"{json.dumps(content, indent=2)}\n"
 
 
-def _topology_entry(reading: TopologyReading, code: int) -> dict[str, Any]:
+def _topology_entry(reading: TopologyResult, code: int) -> dict[str, Any]:
     nodes = nodes_of(reading)
     return {
         "code": code,
         "verdict": reading.verdict or None,
-        "text": sentence_of(reading),
+        "text": summary_of(reading),
         "failure": reading.failure or None,
         "desired": nodes[1] if nodes else None,
         "joined": nodes[0] if nodes else None,

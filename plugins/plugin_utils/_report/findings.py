@@ -13,7 +13,7 @@ from ...module_utils._model.reasons import Reason
 from ...module_utils._results.causes import causes
 from ...module_utils._results.findings import PARTIAL_DISCOVERY
 from .markup import readable
-from .reading import ActionRow, TopologyReading
+from .reading import ActionRow, TopologyResult
 from .words import describe_reason
 
 
@@ -24,13 +24,13 @@ class Finding(NamedTuple):
     fact: str
 
 
-def unreachable(reading: TopologyReading) -> Iterator[Finding]:
+def unreachable(reading: TopologyResult) -> Iterator[Finding]:
     for names, cause in causes(reading.unreachable):
         tried = "" if reading.failed_connects.isdisjoint(names) else " (a member also failed to connect)"
         yield Finding(f"no answer from {reading.few(names)}: {cause}{tried}", cause)
 
 
-def refusals(reading: TopologyReading) -> Iterator[Finding]:
+def refusals(reading: TopologyResult) -> Iterator[Finding]:
     """Yield one finding per refusal cause. Skip connects to unreachable nodes, which are reported separately."""
     changed = {(row.action, row.operation, row.node) for row in reading.done}
     groups: dict[tuple[ActionRow, bool], set[str]] = {}
@@ -51,20 +51,20 @@ def refusals(reading: TopologyReading) -> Iterator[Finding]:
         yield Finding(f"{subject}: {why}{missing}", why)
 
 
-def explanation(row: ActionRow, reading: TopologyReading) -> str:
+def explanation(row: ActionRow, reading: TopologyResult) -> str:
     """Return an action's reason code with its detail, or with the generic explanation if the detail is redundant."""
     if not row.detail or row.detail == reading.paused or row.detail in reading.reasons:
         return describe_reason(row.reason)
     return f"{row.reason}: {row.detail}"
 
 
-def reasons(reading: TopologyReading) -> Iterator[Finding]:
+def reasons(reading: TopologyResult) -> Iterator[Finding]:
     """Yield a finding for each entry of ``reasons`` that the run's error message does not already contain."""
     for number, reason in enumerate(one for one in reading.reasons if one not in reading.failure):
         yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if reading.status == "partial" and not number else reason, reason)
 
 
-def omitted_findings(reading: TopologyReading, shown: str) -> Iterator[str]:
+def omitted_findings(reading: TopologyResult, shown: str) -> Iterator[str]:
     """Yield a warning for each finding that the output ``shown`` omits or truncates."""
     words = " ".join(shown.split())
 

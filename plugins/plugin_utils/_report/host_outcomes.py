@@ -8,18 +8,18 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
-from .._inventory.inert import inert
-from .check import OK, UNDETERMINED, code_of
-from .reading import TopologyReading, by_name, reading
+from .._inventory.inert import escape_templates
+from .check import OK, UNDETERMINED, exit_code_of
+from .reading import TopologyResult, by_name, reading
 from .words import RUN_FAILED, status_of
 
 
-def readings_of(hosts: Iterable[str], hostvars: Any) -> list[TopologyReading]:
+def readings_of(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
     """Return the outcome of each host that the last run included."""
     return [one for host in hosts if (one := reading_of(host, hostvars.raw_get(host)))]
 
 
-def reading_of(host: str, variables: Mapping[str, Any]) -> TopologyReading | None:
+def reading_of(host: str, variables: Mapping[str, Any]) -> TopologyResult | None:
     """Return the outcome of one host, or None if the last run left the host out."""
     run = variables.get("__playbook_run") or {}
     if "pending" in run and host not in run["topologies"] and host not in run["pending"]:
@@ -30,7 +30,7 @@ def reading_of(host: str, variables: Mapping[str, Any]) -> TopologyReading | Non
     return reading(host, result, str(failure or ""))
 
 
-def failure_of(one: TopologyReading, allow: Collection[str] | None) -> dict[str, Any]:
+def failure_of(one: TopologyResult, allow: Collection[str] | None) -> dict[str, Any]:
     """Return the task result that fails the topology's host, or an empty dictionary if the host should not fail.
 
     :param allow: for a check, the verdicts to accept in addition to ``whole``. With None, only failed runs fail.
@@ -40,23 +40,23 @@ def failure_of(one: TopologyReading, allow: Collection[str] | None) -> dict[str,
         fails, is_unknown = bool(one.failure), one.host_unreachable
         message = f"topology {one.topology!r}: {'' if status == RUN_FAILED else f'{status.label}, and '}the run failed"
     else:
-        fails, is_unknown = code_of(one, allow) != OK, code_of(one, allow) == UNDETERMINED
+        fails, is_unknown = exit_code_of(one, allow) != OK, exit_code_of(one, allow) == UNDETERMINED
         message = f"{one.topology}: {status.label}"
     # "shown" tells the callback summary that the cause is already printed.
     return {"unreachable" if is_unknown else "failed": True, "shown": True, "msg": message} if fails else {}
 
 
-def custom_stats(readings: Sequence[TopologyReading]) -> dict[str, Any]:
+def custom_stats(readings: Sequence[TopologyResult]) -> dict[str, Any]:
     """Return the ``ansible_stats`` of a result, which AWX keeps as the job's artifacts.
 
     AWX passes them to the next job of a workflow as variables, so no name in them may be a template.
     """
     topologies = {
-        inert(one.topology): {
+        escape_templates(one.topology): {
             "verdict": one.verdict or "run_failed",
-            "connected": sorted({inert(row.node) for row in one.connected or ()}),
-            "pruned": sorted({inert(row.node) for row in one.pruned or ()}),
-            "refused": {inert(row.node): row.reason for row in one.refused},
+            "connected": sorted({escape_templates(row.node) for row in one.connected or ()}),
+            "pruned": sorted({escape_templates(row.node) for row in one.pruned or ()}),
+            "refused": {escape_templates(row.node): row.reason for row in one.refused},
         }
         for one in by_name(readings)
     }

@@ -12,7 +12,7 @@ from markupsafe import Markup
 
 from . import mesh_drawing as graph
 from .markup import element
-from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyReading
+from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
 _LINKS = {
     BOTH: "linked",
@@ -31,11 +31,11 @@ class LegendItem(NamedTuple):
     width: int = 0
 
 
-def legend(reading: TopologyReading, small: bool) -> Iterator[LegendItem]:
+def legend(reading: TopologyResult, small: bool) -> Iterator[LegendItem]:
     return _graph_legend(reading) if small else _matrix_legend()
 
 
-def _graph_legend(reading: TopologyReading) -> Iterator[LegendItem]:
+def _graph_legend(reading: TopologyResult) -> Iterator[LegendItem]:
     kinds = graph.link_states_in_islands(reading)
     for kind in (BOTH, ONE_END, NONE):
         if kind in kinds and (kind != NONE or graph.draws_missing(reading)):

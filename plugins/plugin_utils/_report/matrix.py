@@ -12,7 +12,7 @@ from markupsafe import Markup
 
 from .markup import element
 from .mesh_drawing import colour, description
-from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyReading
+from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
 MAX_NODES = 1000
 _MAX_RUNS = 40_000
@@ -27,7 +27,7 @@ _CELL_HEIGHTS = {BOTH: 0.88, ONE_END: 0.6, NONE: 0.34, UNKNOWN: 0.15}
 _Run = tuple[int, int, int, str]
 
 
-def matrix(reading: TopologyReading) -> Markup | None:
+def matrix(reading: TopologyResult) -> Markup | None:
     """Return the matrix as SVG, ordered by island, or None if it has too many nodes or cell runs to draw."""
     names = reading.order
     runs: list[_Run] = []
@@ -54,7 +54,7 @@ def matrix(reading: TopologyReading) -> Markup | None:
     )
 
 
-def _runs(reading: TopologyReading) -> Iterator[_Run]:
+def _runs(reading: TopologyResult) -> Iterator[_Run]:
     """Yield ``(row, column, length, state)`` for each run of adjacent cells with the same link state."""
     island_of = {name: place for place, island in enumerate(reading.islands) for name in island}
     for row, one in enumerate(reading.order):
@@ -68,8 +68,8 @@ def _runs(reading: TopologyReading) -> Iterator[_Run]:
             column += length
 
 
-def _row(reading: TopologyReading, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
-    """Yield the link states of one row. This inlines :meth:`TopologyReading.mark`, to handle a million cells.
+def _row(reading: TopologyResult, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
+    """Yield the link states of one row. This inlines :meth:`TopologyResult.mark`, to handle a million cells.
 
     :param missed: the peers whose link counts as missing if absent, namely the desired nodes of the same island.
     """
@@ -91,7 +91,7 @@ def _row(reading: TopologyReading, one: str, expected_peers: frozenset[str]) -> 
             yield NONE if other in expected_peers else ""
 
 
-def _cells(reading: TopologyReading, runs: list[_Run], side: float) -> Iterator[Markup]:
+def _cells(reading: TopologyResult, runs: list[_Run], side: float) -> Iterator[Markup]:
     colours = [colour(number) for number, island in enumerate(reading.islands, start=1) for _node in island]
     colours += [colour(0)] * len(reading.unseen)
     paths: dict[str, list[str]] = {}
@@ -104,7 +104,7 @@ def _cells(reading: TopologyReading, runs: list[_Run], side: float) -> Iterator[
         yield element("path", d="".join(drawn), class_=classes)
 
 
-def _blocks(reading: TopologyReading, side: float) -> Iterator[Markup]:
+def _blocks(reading: TopologyResult, side: float) -> Iterator[Markup]:
     start = 0
     for number, island in enumerate(reading.islands, start=1):
         at, size = _LEFT + start * side, len(island) * side

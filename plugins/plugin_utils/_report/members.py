@@ -12,7 +12,7 @@ from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
 from ...module_utils._model.reasons import Role
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import readable
-from .reading import Member, MemberList, TopologyReading
+from .reading import Member, MemberList, TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN, count
 
 NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
@@ -26,7 +26,7 @@ class MemberRow(NamedTuple):
     level: str
 
 
-def member_rows(reading: TopologyReading, table: MemberList) -> list[MemberRow]:
+def member_rows(reading: TopologyResult, table: MemberList) -> list[MemberRow]:
     """Return a row for each member, and then for each desired node that is not a member."""
     rows = [_row(member, reading) for member in table.members]
     for name in reading.outsiders:
@@ -40,7 +40,7 @@ def headings_of(rows: list[MemberRow]) -> list[str]:
     return [heading for heading in _HEADINGS if any(heading in row.cells for row in rows)]
 
 
-def _state(member: Member, reading: TopologyReading) -> tuple[str, str]:
+def _state(member: Member, reading: TopologyResult) -> tuple[str, str]:
     """Return the label for the member's state, and its severity level."""
     is_cut_off = member.state == SILENT and member.name in reading.views
     state = "cut off" if is_cut_off else STATE_WORDS.get(member.state, member.state)
@@ -49,7 +49,7 @@ def _state(member: Member, reading: TopologyReading) -> tuple[str, str]:
     return state, NOTICE if member.state in (RUNS, UNSTARTED) else BAD
 
 
-def _row(member: Member, reading: TopologyReading) -> MemberRow:
+def _row(member: Member, reading: TopologyResult) -> MemberRow:
     state, level = _state(member, reading)
     values = (
         member.display_name,
@@ -72,7 +72,7 @@ def _known_cells(cells: dict[str, object]) -> dict[str, str]:
     return {heading: str(value) for heading, value in cells.items() if value not in (None, "")}
 
 
-def _notes(member: Member, reading: TopologyReading) -> Iterator[str]:
+def _notes(member: Member, reading: TopologyResult) -> Iterator[str]:
     if member.name in reading.undesired:
         since = reading.missing_since.get(member.name)
         yield f"not desired since {readable(since)}" if since else "not desired"

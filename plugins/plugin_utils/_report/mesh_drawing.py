@@ -12,7 +12,7 @@ from markupsafe import Markup
 
 from .layout import DISC, Layout, Point, layout
 from .markup import element
-from .reading import BOTH, NONE, ONE_END, TopologyReading
+from .reading import BOTH, NONE, ONE_END, TopologyResult
 from .words import count
 
 MAX_NODES = 40
@@ -27,7 +27,7 @@ _MAX_MISSING_LINKS = 80
 _ZOOM = 1.25
 
 
-def graph(reading: TopologyReading) -> Markup:
+def graph(reading: TopologyResult) -> Markup:
     """Return an SVG graph of the numbered nodes, their links and islands, and the planned connects."""
     plan = layout([len(island) for island in reading.islands], len(reading.unseen))
     points = _points(reading, plan)
@@ -46,7 +46,7 @@ def graph(reading: TopologyReading) -> Markup:
     )
 
 
-def description(reading: TopologyReading) -> str:
+def description(reading: TopologyResult) -> str:
     """Return the graph's alternative text for screen readers. The node list beside the graph has the details."""
     parts = [f"island {number}: {count(island, 'node')}" for number, island in enumerate(reading.islands, start=1)]
     if reading.unseen:
@@ -54,17 +54,17 @@ def description(reading: TopologyReading) -> str:
     return f"The mesh of {count(reading.order, 'node')}. {'; '.join(parts)}."
 
 
-def link_states_in_islands(reading: TopologyReading) -> frozenset[str]:
+def link_states_in_islands(reading: TopologyResult) -> frozenset[str]:
     """Return the link states that occur inside islands."""
     return frozenset(kind for kind, pairs in _links_by_state(reading).items() if pairs)
 
 
-def draws_missing(reading: TopologyReading) -> bool:
+def draws_missing(reading: TopologyResult) -> bool:
     """Whether few enough links are missing inside islands to draw each one without hiding the graph."""
     return len(_links_by_state(reading)[NONE]) <= _MAX_MISSING_LINKS
 
 
-def _points(reading: TopologyReading, plan: Layout) -> dict[str, Point]:
+def _points(reading: TopologyResult, plan: Layout) -> dict[str, Point]:
     points = {
         name: point for names, island in zip(reading.islands, plan.islands) for name, point in zip(names, island.nodes)
     }
@@ -88,7 +88,7 @@ def _labels(plan: Layout) -> Markup:
     return element("g", *texts)
 
 
-def _links_by_state(reading: TopologyReading) -> dict[str, list[tuple[str, str]]]:
+def _links_by_state(reading: TopologyResult) -> dict[str, list[tuple[str, str]]]:
     pairs: dict[str, list[tuple[str, str]]] = {BOTH: [], ONE_END: [], NONE: []}
     for island in reading.islands:
         for one, other in combinations(island, 2):
@@ -98,7 +98,7 @@ def _links_by_state(reading: TopologyReading) -> dict[str, list[tuple[str, str]]
     return pairs
 
 
-def _links(reading: TopologyReading, points: dict[str, Point]) -> Iterator[Markup]:
+def _links(reading: TopologyResult, points: dict[str, Point]) -> Iterator[Markup]:
     pairs = _links_by_state(reading)
     if not draws_missing(reading):
         pairs[NONE] = []
@@ -119,7 +119,7 @@ def _line(one: Point, other: Point) -> str:
     return f"M{_round(one.x)} {_round(one.y)}L{_round(other.x)} {_round(other.y)}"
 
 
-def _node(reading: TopologyReading, number: int, name: str, point: Point) -> Markup:
+def _node(reading: TopologyResult, number: int, name: str, point: Point) -> Markup:
     """Draw a node as a disc if it is desired, or else as a diamond. The outline is dashed if it is unreachable."""
     x, y = _round(point.x), _round(point.y)
     place = next((at for at, island in enumerate(reading.islands, start=1) if name in island), 0)

@@ -11,7 +11,7 @@ from time import strptime
 from typing import NamedTuple
 
 from ...module_utils._model.reasons import VERDICTS
-from .reading import ActionRow, TopologyReading, by_name
+from .reading import ActionRow, TopologyResult, by_name
 
 _PREFIX = "selfheal_cluster_"
 _STATUSES = ("complete", "partial", "failed")
@@ -48,7 +48,7 @@ _HELP = {
 """The help text of each metric, in output order."""
 
 
-def metrics(readings: Sequence[TopologyReading]) -> str:
+def metrics(readings: Sequence[TopologyResult]) -> str:
     samples = [sample for reading in by_name(readings) for sample in _samples(reading)]
     return "".join(_family(metric, [s for s in samples if s.metric == metric]) for metric in _HELP)
 
@@ -72,7 +72,7 @@ def _labels(sample: _Sample) -> str:
     return ",".join(f'{key}="{_escaped(value)}"' for key, value in sample.labels)
 
 
-def _samples(reading: TopologyReading) -> Iterator[_Sample]:
+def _samples(reading: TopologyResult) -> Iterator[_Sample]:
     topology = ("topology", reading.topology)
 
     def sample(metric: str, value: int, *labels: tuple[str, str]) -> _Sample:

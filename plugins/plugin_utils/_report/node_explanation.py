@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from ...module_utils._io.text import printable
 from ...module_utils._results.node_explanation import unknown_node_message
 from .markup import clipped
-from .reading import ExplanationRow, TopologyReading, by_name
+from .reading import ExplanationRow, TopologyResult, by_name
 from .table import TableLine
 from .words import BAD, GOOD, WARN
 
@@ -20,7 +20,7 @@ _LABEL_WIDTH = 11
 """The width of the label column: the longest label plus one space."""
 
 
-def node_explanations(query: str, readings: Sequence[TopologyReading], width: int = 0) -> list[TableLine]:
+def node_explanations(query: str, readings: Sequence[TopologyResult], width: int = 0) -> list[TableLine]:
     """Return the node's explanation from each topology that knows the node, or a hint if none does.
 
     :param query: the node as the user named it.
@@ -41,7 +41,7 @@ def node_explanations(query: str, readings: Sequence[TopologyReading], width: in
     return [*lines, *_unexplained_topologies(query, ordered)]
 
 
-def _unexplained_topologies(query: str, readings: Sequence[TopologyReading]) -> Iterator[TableLine]:
+def _unexplained_topologies(query: str, readings: Sequence[TopologyResult]) -> Iterator[TableLine]:
     """Yield a line for each topology that failed, or that contains the node but uses task files."""
     for reading in readings:
         if reading.failure:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from ...module_utils._model.reasons import Reason
 from . import mesh_drawing as graph
 from .markup import clipped, readable
-from .reading import ONE_END, TopologyReading
+from .reading import ONE_END, TopologyResult
 from .words import count
 
 _MAX_EXPANDED = 14
@@ -43,7 +43,7 @@ class NodeGroup(NamedTuple):
     omitted: int = 0
 
 
-def node_groups(reading: TopologyReading) -> Iterator[NodeGroup]:
+def node_groups(reading: TopologyResult) -> Iterator[NodeGroup]:
     remarks = _Remarks(reading)
     max_expanded = _MAX_EXPANDED if len(reading.order) <= graph.MAX_NODES else 0
     folded: list[str] = []
@@ -58,7 +58,7 @@ def node_groups(reading: TopologyReading) -> Iterator[NodeGroup]:
         yield NodeGroup(title, shown, omitted=len(found) - len(shown))
 
 
-def _groups(reading: TopologyReading) -> Iterator[tuple[str, Sequence[str]]]:
+def _groups(reading: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
     """Yield ``(title, nodes)`` for each island. Single-node islands come last and share one group."""
     large = [island for island in reading.islands if len(island) > 1]
     alone = [name for island in reading.islands[len(large) :] for name in island]
@@ -73,7 +73,7 @@ def _groups(reading: TopologyReading) -> Iterator[tuple[str, Sequence[str]]]:
 
 
 class _Remarks:
-    def __init__(self, reading: TopologyReading) -> None:
+    def __init__(self, reading: TopologyResult) -> None:
         self._reading = reading
         self._number = {name: number for number, name in enumerate(reading.order, start=1)}
         self._island = {name: number for number, island in enumerate(reading.islands, start=1) for name in island}
@@ -116,7 +116,7 @@ def _planned(action: str, reason: str) -> str:
     )
 
 
-def _partners(reading: TopologyReading) -> Mapping[str, tuple[list[str], list[str]]]:
+def _partners(reading: TopologyResult) -> Mapping[str, tuple[list[str], list[str]]]:
     """Map each node to two lists of peers in its island: those with a missing link, and those with a one-way link."""
     partners: dict[str, tuple[list[str], list[str]]] = {}
     for one, other in (pair for island in reading.islands for pair in reading.missing(island)):

@@ -13,7 +13,7 @@ from urllib.parse import quote
 from markupsafe import Markup
 
 from ...module_utils._model.reasons import Verdict
-from .reading import TopologyReading, by_name
+from .reading import TopologyResult, by_name
 from .section import section
 from .style import STYLE, STYLE_HASH
 from .templates import rendered
@@ -25,7 +25,7 @@ _NOW = re.compile(r'<(time|span) [^>]*data-now="">[^<]*</\1>')
 
 
 def page(
-    readings: Sequence[TopologyReading],
+    readings: Sequence[TopologyResult],
     title: str,
     time: str,
     refresh: int = 0,
@@ -60,7 +60,7 @@ def without_timestamps(text: str) -> str:
     return _NOW.sub("", text)
 
 
-def worst_first(readings: Sequence[TopologyReading]) -> list[TopologyReading]:
+def worst_first(readings: Sequence[TopologyResult]) -> list[TopologyResult]:
     return sorted(by_name(readings), key=lambda reading: status_of(reading).rank)
 
 
@@ -69,7 +69,7 @@ def _icon(colour: str) -> str:
     return "data:image/svg+xml," + quote(f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16">{circle}</svg>')
 
 
-def _headline(readings: Sequence[TopologyReading]) -> Status:
+def _headline(readings: Sequence[TopologyResult]) -> Status:
     """Return the overall status of several topologies."""
     troubled = [status for status in map(status_of, readings) if status.level in (BAD, WARN)]
     if not troubled:

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import Operation
-from ...module_utils._results.causes import few, natural
+from ...module_utils._results.causes import abbreviate_names, natural_sorted
 from ...module_utils._results.operations import Verb, verb_of
 
 BOTH, ONE_END, NONE, UNKNOWN = "both", "one", "none", "unknown"
@@ -96,7 +96,7 @@ class MemberList:
 
 
 @dataclass(frozen=True)
-class TopologyReading:
+class TopologyResult:
     """The parsed result of one run for one topology. Most fields mirror the result keys.
 
     ``failure``: why the run failed, or empty. ``failed_on``: the values of ``fail_on`` that made it fail.
@@ -152,19 +152,19 @@ class TopologyReading:
 
     def few(self, names: Iterable[str]) -> str:
         """List the first display names, and count the others."""
-        return few(map(self.display_name, names))
+        return abbreviate_names(map(self.display_name, names))
 
     @cached_property
     def outsiders(self) -> tuple[str, ...]:
         """The desired nodes that are not in the member table, or not in the largest island."""
         inside = self._display_names if self.table else self.islands[0] if self.islands else ()
-        return natural(self.desired.difference(inside))
+        return natural_sorted(self.desired.difference(inside))
 
     @cached_property
     def unseen(self) -> tuple[str, ...]:
         """The nodes that are in no island, because they did not respond and no responding member lists them."""
         placed = frozenset(name for island in self.islands for name in island)
-        return natural((self.desired | self.members) - placed)
+        return natural_sorted((self.desired | self.members) - placed)
 
     @cached_property
     def order(self) -> tuple[str, ...]:
@@ -214,7 +214,7 @@ class TopologyReading:
         return bool(self.members or self.unreachable)
 
 
-def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
+def reading(topology: str, result: Any, failure: str = "") -> TopologyResult:
     """Parse one topology's result.
 
     :param result: the result of ``membership`` or ``membership_info``, or of an earlier task that failed.
@@ -228,7 +228,7 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
     for name in desired & members - views.keys() - unreachable.keys():
         views[name] = members - {name}
     table = _table(_mapping(given.get("table")))
-    return TopologyReading(
+    return TopologyResult(
         topology=topology,
         time=_text(given.get("time")),
         failure=_failure(given, failure).removeprefix(f"topology {topology!r}: "),
@@ -242,7 +242,9 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
         members=members,
         views=views,
         islands=tuple(
-            sorted((natural(_names(island)) for island in _list(given.get("islands")) if island), key=_largest_first)
+            sorted(
+                (natural_sorted(_names(island)) for island in _list(given.get("islands")) if island), key=_largest_first
+            )
         ),
         unreachable=unreachable,
         refused=tuple(_refusals(given)),
@@ -269,10 +271,10 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyReading:
     )
 
 
-def by_name(readings: Sequence[TopologyReading]) -> list[TopologyReading]:
+def by_name(readings: Sequence[TopologyResult]) -> list[TopologyResult]:
     """Return the last reading of each topology, sorted naturally by name."""
     found = {reading.topology: reading for reading in readings}
-    return [found[name] for name in natural(found)]
+    return [found[name] for name in natural_sorted(found)]
 
 
 def _largest_first(island: Sequence[str]) -> int:
@@ -345,7 +347,7 @@ def _table(given: Mapping[str, Any]) -> MemberList | None:
     if quorum is None or tolerance is None:
         return None
     members = [_member(_mapping(member)) for member in _list(given.get("members"))]
-    place = {name: number for number, name in enumerate(natural(member.display_name for member in members))}
+    place = {name: number for number, name in enumerate(natural_sorted(member.display_name for member in members))}
     members.sort(key=lambda member: place[member.display_name])
     return MemberList(_text(given.get("system")), _text(given.get("leader")), quorum, tolerance, tuple(members))
 

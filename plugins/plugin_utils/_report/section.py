@@ -20,8 +20,8 @@ from .markup import clipped
 from .matrix import matrix
 from .members import MemberRow, headings_of, member_rows
 from .node_list import NodeGroup, node_groups
-from .reading import ActionRow, EventRow, MemberList, TopologyReading
-from .words import Status, count, describe_reason, done_verb, quorum_of, sentence_of, status_of
+from .reading import ActionRow, EventRow, MemberList, TopologyResult
+from .words import Status, count, describe_reason, done_verb, quorum_of, status_of, summary_of
 
 _MAX_ROWS = 100
 _MAX_EVENTS = 50
@@ -94,7 +94,7 @@ class Section(NamedTuple):
     parts: list[Part]
 
 
-def section(reading: TopologyReading, anchor: str, command: str) -> Section:
+def section(reading: TopologyResult, anchor: str, command: str) -> Section:
     """Build the section for one topology.
 
     :param command: the command that converges the topology, or empty if it is unknown.
@@ -103,7 +103,7 @@ def section(reading: TopologyReading, anchor: str, command: str) -> Section:
         anchor=anchor,
         topology=reading.topology,
         status=status_of(reading),
-        sentence=sentence_of(reading, with_causes=not reading.views),
+        sentence=summary_of(reading, with_causes=not reading.views),
         facts=list(_facts(reading)),
         mesh=_mesh(reading) if reading.order and not reading.keeps_table else None,
         members=_members(reading, reading.table) if reading.table else None,
@@ -111,7 +111,7 @@ def section(reading: TopologyReading, anchor: str, command: str) -> Section:
     )
 
 
-def _facts(reading: TopologyReading) -> Iterator[Fact]:
+def _facts(reading: TopologyResult) -> Iterator[Fact]:
     """Yield the headline figures. Unknown figures are omitted, because 0 would be misleading."""
     known = reading.was_read
     if reading.has_desired_nodes:
@@ -138,7 +138,7 @@ def _number(name: str, number: int, is_wrong: bool = False) -> Fact:
     return Fact(name, f"{number:,}", "wrong" if is_wrong else "")
 
 
-def _mesh(reading: TopologyReading) -> Mesh:
+def _mesh(reading: TopologyResult) -> Mesh:
     small = len(reading.order) <= graph.MAX_NODES
     return Mesh(
         size=count(reading.order, "node"),
@@ -149,7 +149,7 @@ def _mesh(reading: TopologyReading) -> Mesh:
     )
 
 
-def _members(reading: TopologyReading, table: MemberList) -> Members:
+def _members(reading: TopologyResult, table: MemberList) -> Members:
     rows = member_rows(reading, table)
     votes = [number < table.running for number in range(len(table.voters))]
     quorum = quorum_of(reading, table)
@@ -157,7 +157,7 @@ def _members(reading: TopologyReading, table: MemberList) -> Members:
     return Members(headings_of(rows), rows, votes, table.quorum, outlook)
 
 
-def _parts(reading: TopologyReading, command: str) -> Iterator[Part]:
+def _parts(reading: TopologyResult, command: str) -> Iterator[Part]:
     reasons = [reason for reason in reading.reasons if reason not in reading.failure]
     yield _part(
         _REASON_TITLES.get(reading.status, "Why the cluster is not whole"),
@@ -199,7 +199,7 @@ def _part(title: str, rows: Iterable[Row], empty_text: str = "", total: int = 0)
     return Part(title, rows[:_MAX_ROWS], empty_text, max(total, len(rows)) - len(rows[:_MAX_ROWS]))
 
 
-def _action(row: ActionRow, reading: TopologyReading) -> Row:
+def _action(row: ActionRow, reading: TopologyResult) -> Row:
     observer = reading.display_name(row.observer) if row.observer != row.node else ""
     why = (
         ""
@@ -210,7 +210,7 @@ def _action(row: ActionRow, reading: TopologyReading) -> Row:
     return Row(word=row.verb.infinitive, node=node, observer=observer, why=why, preposition=preposition)
 
 
-def _event(event: EventRow, reading: TopologyReading) -> Row:
+def _event(event: EventRow, reading: TopologyResult) -> Row:
     why = describe_reason(clipped(event.reason, _MAX_REASON_LENGTH))
     if event.run:
         why = f"{why}, by the run {event.run}"

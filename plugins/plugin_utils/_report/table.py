@@ -14,7 +14,7 @@ from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Verdict
 from . import findings, members
 from .markup import clipped
-from .reading import ActionRow, MemberList, TopologyReading, by_name
+from .reading import ActionRow, MemberList, TopologyResult, by_name
 from .words import GOOD, done_verb, quorum_of, status_of
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
@@ -38,7 +38,7 @@ class TableLine(NamedTuple):
 
 
 def table(
-    readings: Sequence[TopologyReading], would: bool = False, width: int = 0, is_limited: bool = False
+    readings: Sequence[TopologyResult], would: bool = False, width: int = 0, is_limited: bool = False
 ) -> list[TableLine]:
     """Return the member lists, the table of topologies, and the details on each topology.
 
@@ -65,12 +65,12 @@ def table(
     return lines
 
 
-def details(reading: TopologyReading, would: bool = False, with_quorum: bool = False) -> list[str]:
+def details(reading: TopologyResult, would: bool = False, with_quorum: bool = False) -> list[str]:
     """Return the lines that are shown below the table for one topology."""
     return [printable(f"{reading.topology}: {text}") for text in _details(reading, would, with_quorum)]
 
 
-def _member_list(reading: TopologyReading, listed: MemberList, width: int) -> Iterator[TableLine]:
+def _member_list(reading: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
     rows = members.member_rows(reading, listed)
     cells = [{heading.upper(): printable(text) for heading, text in row.cells.items()} for row in rows]
     headings = members.headings_of(rows)
@@ -85,7 +85,7 @@ def _member_list(reading: TopologyReading, listed: MemberList, width: int) -> It
     yield TableLine("")
 
 
-def diagrams(readings: Sequence[TopologyReading]) -> Iterator[TableLine]:
+def diagrams(readings: Sequence[TopologyResult]) -> Iterator[TableLine]:
     """Yield each topology's diagram, and below it every planned and refused action."""
     for reading in by_name(readings):
         actions = [
@@ -104,7 +104,7 @@ def diagrams(readings: Sequence[TopologyReading]) -> Iterator[TableLine]:
             yield from (TableLine(printable(line)) for line in lines)
 
 
-def nodes_of(reading: TopologyReading) -> tuple[int, int] | None:
+def nodes_of(reading: TopologyResult) -> tuple[int, int] | None:
     """Return the number of desired nodes in the largest island and in total, or None if the discovery failed."""
     if not reading.has_desired_nodes:
         return None
@@ -112,7 +112,7 @@ def nodes_of(reading: TopologyReading) -> tuple[int, int] | None:
     return len(reading.desired.intersection(largest)), len(reading.desired)
 
 
-def _details(reading: TopologyReading, would: bool, with_quorum: bool) -> Iterator[str]:
+def _details(reading: TopologyResult, would: bool, with_quorum: bool) -> Iterator[str]:
     """Yield one line for each kind of change and each problem."""
     failure = "" if reading.verdict == Verdict.NO_NODE_ANSWERS and reading.unreachable else reading.failure
     if failure:
@@ -146,7 +146,7 @@ def _by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow
     return groups
 
 
-def _cells(reading: TopologyReading, would: bool) -> tuple[str, ...]:
+def _cells(reading: TopologyResult, would: bool) -> tuple[str, ...]:
     nodes = nodes_of(reading)
     if nodes and reading.table:
         nodes = sum(one.state == RUNS and one.name in reading.desired for one in reading.table.voters), nodes[1]

@@ -16,11 +16,11 @@ from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
 
 from ...module_utils._results.events import utc_now
-from .check import check_lines, document, line_of
+from .check import check_json, check_lines, line_of
 from .files import ReportFile
 from .findings import omitted_findings
 from .node_explanation import node_explanations
-from .reading import TopologyReading
+from .reading import TopologyResult
 from .table import TableLine, details, diagrams, table
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import path_of, write_files
@@ -32,7 +32,7 @@ _AWX_MESSAGE_LIMIT = 1024
 
 
 def show_table(
-    readings: Sequence[TopologyReading], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
+    readings: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
 ) -> dict[str, Any]:
     """Print the table, or the explanation of one node. Return the result of writing the page and the metrics."""
     node, width = options["node"], _terminal_width()
@@ -46,14 +46,14 @@ def show_table(
     return write_files(readings, options, variables, check_mode)
 
 
-def show_check(readings: Sequence[TopologyReading], allow: Sequence[str], output: str | None) -> None:
+def show_check(readings: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
     """Print one line for each topology, and write the same facts as JSON to ``output``."""
     _warn_of_omitted_findings(readings, line_of)
     _print(check_lines(readings, allow))
     if output:
         path = path_of(output)
         try:
-            ReportFile(path, document(readings, allow, utc_now()), 0o644, str).write(check_mode=False)
+            ReportFile(path, check_json(readings, allow, utc_now()), 0o644, str).write(check_mode=False)
         except OSError as error:
             raise AnsibleActionFail(f"check_output: {path} cannot be written: {error.strerror}") from error
 
@@ -73,7 +73,7 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
         _print(lines)
 
 
-def _warn_of_omitted_findings(readings: Sequence[TopologyReading], shown: Callable[[TopologyReading], str]) -> None:
+def _warn_of_omitted_findings(readings: Sequence[TopologyResult], shown: Callable[[TopologyResult], str]) -> None:
     """Warn about each finding that is missing from the topology's output, which ``shown`` returns.
 
     The runs leave these warnings to the report. ``Display.warning`` is not used, because it would attach them to the

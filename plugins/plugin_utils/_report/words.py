@@ -11,7 +11,7 @@ from typing import NamedTuple
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
 from ...module_utils._results.causes import causes
-from .reading import UNDER_WAY, ActionRow, MemberList, TopologyReading
+from .reading import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
 _MAX_CAUSES = 3
@@ -41,7 +41,7 @@ STATUSES: dict[str, Status] = {
 """The status of each verdict."""
 
 
-def status_of(reading: TopologyReading) -> Status:
+def status_of(reading: TopologyResult) -> Status:
     """Return the status for the verdict, raised to BAD if the run failed for an unrelated reason."""
     if reading.host_unreachable:
         return HOST_UNREACHABLE
@@ -51,7 +51,7 @@ def status_of(reading: TopologyReading) -> Status:
     return status
 
 
-def sentence_of(reading: TopologyReading, with_causes: bool = True) -> str:
+def summary_of(reading: TopologyResult, with_causes: bool = True) -> str:
     """Describe the cluster and name the nodes at fault.
 
     :param with_causes: whether to add why nodes are unreachable.
@@ -72,7 +72,7 @@ def sentence_of(reading: TopologyReading, with_causes: bool = True) -> str:
     return f"{text} The run failed: {reading.failure}" if reading.failure and not reading.failed_on else text
 
 
-def quorum_of(reading: TopologyReading, table: MemberList) -> Status:
+def quorum_of(reading: TopologyResult, table: MemberList) -> Status:
     """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
     has_leader = all(member.role != Role.MEMBER for member in table.members)
     running = f"{table.running} of {count(table.voters, 'voter' if has_leader else 'member')} running"
@@ -88,7 +88,7 @@ def quorum_of(reading: TopologyReading, table: MemberList) -> Status:
     return Status(0, level, f"{running}{leader}, quorum {table.quorum}: {outlook}")
 
 
-def _faults(reading: TopologyReading) -> Iterator[tuple[str, Iterable[str]]]:
+def _faults(reading: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
     """Yield each kind of fault with its nodes, apart from unreachable ones."""
     outsiders = set(reading.outsiders) - reading.unreachable.keys()
     if reading.table:
@@ -110,7 +110,7 @@ def _faults(reading: TopologyReading) -> Iterator[tuple[str, Iterable[str]]]:
     yield "Not desired", reading.undesired
 
 
-def _unreachable(reading: TopologyReading, with_causes: bool) -> str:
+def _unreachable(reading: TopologyResult, with_causes: bool) -> str:
     """Name the unreachable nodes by cause."""
     problems = reading.unreachable
     if not problems:
@@ -123,7 +123,7 @@ def _unreachable(reading: TopologyReading, with_causes: bool) -> str:
     return f"Unreachable: {'; '.join(texts)}."
 
 
-def _membership_summary(reading: TopologyReading) -> str:
+def _membership_summary(reading: TopologyResult) -> str:
     if reading.keeps_table:
         return "The member list is unknown"
     members = count(reading.members, "member")

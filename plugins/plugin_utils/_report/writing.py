@@ -18,7 +18,7 @@ from ...module_utils._model.errors import OptionError
 from ...module_utils._results.events import utc_now
 from . import metrics, page
 from .files import ReportFile
-from .reading import TopologyReading
+from .reading import TopologyResult
 
 FILES_SPEC = {
     "page": {"type": "path"},
@@ -30,7 +30,7 @@ FILES_SPEC = {
 
 
 def write_files(
-    readings: Sequence[TopologyReading], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
+    readings: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
 ) -> dict[str, Any]:
     """Write the status page and the metrics file, if the options name them.
 
@@ -54,7 +54,7 @@ def path_of(path: str) -> Path:
 
 
 def _files(
-    readings: Sequence[TopologyReading], options: Mapping[str, Any], variables: Mapping[str, Any]
+    readings: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any]
 ) -> Iterator[ReportFile]:
     mode = _mode(options["mode"])
     refresh = _refresh(options["refresh"])

@@ -148,7 +148,7 @@ def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
 
 def _namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]:
     """Return the namespaces in which the topology uses the pod's service account."""
-    if not strategies.options_of(_text(subject, "strategy", options)).asks_kubernetes:
+    if not strategies.options_of(_text(subject, "strategy", options)).uses_kubernetes_api:
         return []
     config = _dictionary(subject, options, "config")
     if any(config.get(key) for key in ("host", "kubeconfig", "context")):

@@ -13,7 +13,7 @@ from typing import Any
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.dns.nameserver import Nameserver, nameserver
 
 _NAME = "app.example.test"
@@ -47,5 +47,5 @@ def findings(quick: bool) -> Iterator[Finding]:
                     f"strategy {name}": partial(strategy, name, config, count),
                     _DIG: partial(dig, server, rdtype, count),
                 }
-                values = in_turn(ways, 1 if quick else 15)
+                values = time_alternately(ways, 1 if quick else 15)
                 yield Finding(f"Discover {rdtype} records", count, values)

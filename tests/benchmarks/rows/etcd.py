@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.etcd import CLIENT_PORT, Member, Members, etcds
 from tests.harness.waiting import wait_until
 
@@ -91,7 +91,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             "membership_info": lambda: inspect(topology),
             "as many bare requests, side by side": lambda: list(pool.map(_ask, members)),
         }
-        read = in_turn(rivals, 1 if quick else 20)
+        read = time_alternately(rivals, 1 if quick else 20)
     yield Finding("Read etcd's members", 5, read, goals={"as many bare requests, side by side": 1.5})
     ways = {"membership": _replace, "etcdctl: remove, add, start, promote": _replace_by_hand}
     seconds: dict[str, list[float]] = {name: [] for name in ways}

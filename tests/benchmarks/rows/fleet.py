@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from tests.benchmarks.commands import Commands, static
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.erlang.beam import beams, join
 
 _CONVERGE = "selfheal.cluster.converge"
@@ -32,7 +32,9 @@ def findings(quick: bool) -> Iterator[Finding]:
             return "ansible-playbook", "-i", commands.write(f"of{count}.cluster.yml", file), playbook
 
         def seconds(runs: int, ways: dict[str, tuple[str | Path, ...]]) -> dict[str, list[float]]:
-            return in_turn({name: partial(commands.run, *way) for name, way in ways.items()}, 1 if quick else runs)
+            return time_alternately(
+                {name: partial(commands.run, *way) for name, way in ways.items()}, 1 if quick else runs
+            )
 
         values = seconds(9, {"converge": command(1), "ping": command(1, ping)})
         yield Finding("Converge one topology", 1, values, goals={"ping": 1.3})

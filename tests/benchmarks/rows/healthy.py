@@ -11,16 +11,16 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from tests.benchmarks import wait_calm
+from tests.benchmarks import wait_until_idle
 from tests.benchmarks.commands import Commands, static
-from tests.benchmarks.findings import Finding, in_turn
-from tests.harness.ansible.command import PACKED
+from tests.benchmarks.findings import Finding, time_alternately
+from tests.harness.ansible.command import AS_MODULE
 from tests.harness.erlang.beam import beams, join
 
 _WORK = "Converge a healthy cluster"
 _AS_A_MODULE = f"{_WORK}, as a module"
 """The variant that runs as a separate module process, as with ``become`` or on another host."""
-_KEYWORDS: dict[str, Mapping[str, Any]] = {_WORK: {}, _AS_A_MODULE: PACKED}
+_KEYWORDS: dict[str, Mapping[str, Any]] = {_WORK: {}, _AS_A_MODULE: AS_MODULE}
 _GOALS = {(_WORK, 10): None, (_AS_A_MODULE, 20): None, (_WORK, 50): 1.3, (_WORK, 200): 2.0}
 
 
@@ -29,7 +29,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         with TemporaryDirectory() as directory, beams(count) as nodes:
             join(nodes, 240)
             if not quick:
-                wait_calm()
+                wait_until_idle()
             commands = Commands(Path(directory))
             task = {
                 "selfheal.cluster.membership": {"topology": "chat", **static(nodes)},
@@ -45,5 +45,5 @@ def findings(quick: bool) -> Iterator[Finding]:
             rivals = {
                 name: partial(commands.run, "ansible-playbook", "-i", inventory, play) for name, play in plays.items()
             }
-            seconds = in_turn(rivals, 1 if quick else 9)
+            seconds = time_alternately(rivals, 1 if quick else 9)
             yield Finding(work, count, seconds, goals={"ping": goal} if goal else {})

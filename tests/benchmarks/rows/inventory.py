@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 
 from tests.benchmarks.api import NAMESPACE, api
 from tests.benchmarks.commands import Commands
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 
 _STATIC = "the same hosts in static YAML"
 
@@ -47,7 +47,7 @@ def findings(quick: bool) -> Iterator[Finding]:
                 name: partial(commands.run, "ansible-inventory", "-i", path, "--list") for name, path in sources.items()
             }
             goals = {_STATIC: 1.5} if count == 5000 else {}
-            yield Finding("Inventory", count, in_turn(ways, 1 if quick else 5), goals=goals)
+            yield Finding("Inventory", count, time_alternately(ways, 1 if quick else 5), goals=goals)
             yield Finding(
                 "Inventory: requests with a warm cache",
                 count,

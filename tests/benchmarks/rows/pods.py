@@ -16,11 +16,11 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from tests.benchmarks import wait_calm
+from tests.benchmarks import wait_until_idle
 from tests.benchmarks.api import NAMESPACE, Api, api, path_of, pods
 from tests.benchmarks.commands import Commands
 from tests.benchmarks.discover_pods import discovered
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.benchmarks.raw_get import get
 from tests.harness.kubernetes.double import any_kube_api
 
@@ -76,7 +76,7 @@ def findings(quick: bool) -> Iterator[Finding]:
                 ways = {name: partial(way, server.auth, lookup, count) for name, way in WAYS.items()}
                 goals = {_RAW: 1.5} if largest else {}
                 time_goals = goals if lookup == "pods" else {}
-                yield Finding(f"Discover {lookup}", count, in_turn(ways, runs), goals=time_goals)
+                yield Finding(f"Discover {lookup}", count, time_alternately(ways, runs), goals=time_goals)
                 memory = {name: [peak_of(name, server.auth, lookup) for _run in range(min(runs, 3))] for name in WAYS}
                 yield Finding(f"Discover {lookup}: peak memory", count, memory, unit="MB", goals=goals)
             commands = Commands(Path(home))
@@ -84,8 +84,10 @@ def findings(quick: bool) -> Iterator[Finding]:
                 plays = _plays(commands, namespace, auth)
                 run = ("ansible-playbook", "-i", commands.inventory("one"))
                 if not quick:
-                    wait_calm()
-                seconds = in_turn({name: partial(commands.run, *run, play) for name, play in plays.items()}, runs)
+                    wait_until_idle()
+                seconds = time_alternately(
+                    {name: partial(commands.run, *run, play) for name, play in plays.items()}, runs
+                )
                 peaks = {name: [commands.peak(*run, play)] for name, play in plays.items()}
             goals = {_K8S_INFO: 1 / _FASTER} if largest else {}
             yield Finding("Discover pods through Ansible", count, seconds, goals=goals)

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from tests.benchmarks.findings import Finding
 from tests.harness.erlang.beam import beams, join, wait_whole
-from tests.harness.erlang.clusters import forget, heal, lost
+from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
 
 _OURS = "membership"
 
@@ -22,13 +22,13 @@ def findings(quick: bool) -> Iterator[Finding]:
             join(nodes, 240)
             *staying, leaving = nodes
             for _run in range(1 if quick else 10):
-                forget(nodes)
+                clear_link_events(nodes)
                 start = time.perf_counter()
                 result = heal(staying)
                 seconds.append(time.perf_counter() - start)
                 assert [one["node"] for one in result["pruned"]] == [leaving.name], result
                 wait_whole(staying)
-                downs.append(float(sum(map(len, lost(staying, but=[leaving]).values()))))
+                downs.append(float(sum(map(len, lost_links(staying, but=[leaving]).values()))))
                 leaving.connect(staying[0])
                 wait_whole(nodes)
         yield Finding("Prune one live member", count, {_OURS: seconds})

@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.options im
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.erlang.beam import COOKIE, Beam, beams, join
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits
 
@@ -49,9 +49,11 @@ def findings(quick: bool) -> Iterator[Finding]:
         join(plain)
         ours, theirs = _topology(members, "rabbitmq"), _topology(plain, "erlang")
         runs = 1 if quick else 20
-        read = in_turn({"rabbitmq": lambda: inspect(ours), "erlang, on plain nodes": lambda: inspect(theirs)}, runs)
+        read = time_alternately(
+            {"rabbitmq": lambda: inspect(ours), "erlang, on plain nodes": lambda: inspect(theirs)}, runs
+        )
         known = [open_state(topology, memory) for topology in (ours, theirs)]
-        healthy = in_turn(
+        healthy = time_alternately(
             {
                 "rabbitmq": lambda: converge(ours, False, 5, state=known[0]),
                 "erlang, on plain nodes": lambda: converge(theirs, False, 5, state=known[1]),

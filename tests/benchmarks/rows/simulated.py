@@ -11,7 +11,7 @@ import sys
 from collections.abc import Iterator
 from functools import partial
 
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.benchmarks.read_members import whole
 from tests.harness.erlang.simulated import address, simulated
 
@@ -45,6 +45,6 @@ def findings(quick: bool) -> Iterator[Finding]:
                 "membership_info": partial(whole, port, count),
                 "TCP connect": partial(_connect, port, count),
             }
-            yield Finding("Read and plan simulated members", count, in_turn(rivals, 1 if quick else 7))
+            yield Finding("Read and plan simulated members", count, time_alternately(rivals, 1 if quick else 7))
             peak = {"membership_info": [_peak(port, count) for _run in range(1 if quick else 3)]}
             yield Finding("Read and plan simulated members: peak memory", count, peak, unit="MB")

@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from tests.benchmarks.commands import Commands, static
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.erlang.beam import beams, join
 
 _SAME = "the same hosts in static YAML"
@@ -45,7 +45,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             "selfheal.cluster.status": partial(play, topologies(1), "selfheal.cluster.status"),
             "ping": partial(play, commands.inventory("one"), ping),
         }
-        yield Finding("Read one topology", 1, in_turn(ways, runs))
+        yield Finding("Read one topology", 1, time_alternately(ways, runs))
         count = 100 if quick else 1000
         ours = topologies(count)
         sources = {
@@ -58,7 +58,7 @@ def findings(quick: bool) -> Iterator[Finding]:
         }
         lists[_BY_NAME] = partial(lists["selfheal.cluster.nodes"], ANSIBLE_INVENTORY_ENABLED="selfheal.cluster.nodes")
         lists[_FLOOR] = _floor(commands, ours, count)
-        seconds = in_turn(lists, runs)
+        seconds = time_alternately(lists, runs)
         by_name = {_BY_NAME: seconds.pop(_BY_NAME), _PLAIN: seconds[_PLAIN]}
         yield Finding("Inventory without discovery", count, seconds)
         yield Finding("Inventory without discovery, enabled by name", count, by_name)

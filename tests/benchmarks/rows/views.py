@@ -19,8 +19,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.erlang.d
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 
-from tests.benchmarks import wait_calm
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks import wait_until_idle
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.erlang.beam import COOKIE, Beam, epmd, wait_whole, write_cookie
 from tests.harness.erlang.clusters import topology
 from tests.harness.waiting import wait_until
@@ -116,7 +116,7 @@ def findings(quick: bool) -> Iterator[Finding]:
             names = [node.name for node in nodes]
             wait_until_responsive(names, epmd_port)
             if not quick:
-                wait_calm()
+                wait_until_idle()
             environment = {**os.environ, "HOME": str(home), "ERL_EPMD_PORT": str(epmd_port)}
             rivals = {
                 "driver erlang": partial(_run, read, names, epmd_port),
@@ -125,7 +125,9 @@ def findings(quick: bool) -> Iterator[Finding]:
                 "hidden BEAM, erpc:multicall": partial(multicall, nodes, environment),
             }
             goals = {"hidden BEAM, erpc:multicall": 1.0}
-            yield Finding("Read the views of all members", count, in_turn(rivals, 1 if quick else 15), goals=goals)
+            yield Finding(
+                "Read the views of all members", count, time_alternately(rivals, 1 if quick else 15), goals=goals
+            )
 
 
 def _run(work: Callable[..., Coroutine[object, object, None]], *arguments: object) -> None:

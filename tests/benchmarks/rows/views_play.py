@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from functools import partial
 
 from tests.benchmarks.commands import Commands, static
-from tests.benchmarks.findings import Finding, in_turn
+from tests.benchmarks.findings import Finding, time_alternately
 from tests.benchmarks.rows.views import DRIVER_TIMEOUT, members
 
 _FORKS = 50
@@ -45,4 +45,6 @@ def findings(quick: bool) -> Iterator[Finding]:
                 ),
             }
             goals = {"one erl_call task per member": 0.1} if count == 50 else {}
-            yield Finding("Read the views through Ansible", count, in_turn(rivals, 1 if quick else 5), goals=goals)
+            yield Finding(
+                "Read the views through Ansible", count, time_alternately(rivals, 1 if quick else 5), goals=goals
+            )

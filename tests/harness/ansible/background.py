@@ -24,13 +24,13 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import IO, Any, cast
 
-from tests.harness.ansible.command import PACKED, Ansible
+from tests.harness.ansible.command import AS_MODULE, Ansible
 from tests.harness.waiting import wait_until
 
 MEMBERSHIP = "selfheal.cluster.membership"
-HOW_IT_IS = ("started", "alive", "ended", "verdict_changed")
+STATUS_EVENTS = ("started", "alive", "ended", "verdict_changed")
 """The events that describe the loop itself or the verdict, rather than a node."""
-SOON = 8
+EXIT_TIMEOUT = 8
 """Seconds within which an interrupted run must exit."""
 
 
@@ -82,8 +82,10 @@ class Run:
 
     def ends(self) -> str:
         """Wait until the playbook and all its descendants have exited, and return the output."""
-        rest, _nothing = self.process.communicate(timeout=SOON)
-        wait_until(lambda: not any(is_alive(pid) for pid in self._seen), SOON, "the processes of the run to end")
+        rest, _nothing = self.process.communicate(timeout=EXIT_TIMEOUT)
+        wait_until(
+            lambda: not any(is_alive(pid) for pid in self._seen), EXIT_TIMEOUT, "the processes of the run to end"
+        )
         self.output += rest.decode()
         return self.output
 
@@ -102,7 +104,7 @@ class Run:
 
 @contextmanager
 def run(ansible: Ansible, options: dict[str, Any], packed: bool = False) -> Iterator[Run]:
-    task = {MEMBERSHIP: options, **(PACKED if packed else {})}
+    task = {MEMBERSHIP: options, **(AS_MODULE if packed else {})}
     playbook = ansible.home / "playbook.yml"
     playbook.write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
     with run_playbook(ansible, str(playbook), packed=packed) as running:
@@ -132,7 +134,7 @@ def descendants_of(process: int) -> list[int]:
 def events_in(file: Path) -> list[dict[str, Any]]:
     """Return the node events that a loop has written to its ``events_file`` so far."""
     lines = file.read_text().splitlines() if file.exists() else []
-    return [event for event in map(json.loads, lines) if event["event"] not in HOW_IT_IS]
+    return [event for event in map(json.loads, lines) if event["event"] not in STATUS_EVENTS]
 
 
 def _processes() -> list[int]:

@@ -26,7 +26,7 @@ from typing import Any
 from tests.harness.ansible import forked
 from tests.harness.paths import ROOT
 
-PACKED = {"environment": {"FOR_A_PROCESS": "of its own"}}
+AS_MODULE = {"environment": {"FOR_A_PROCESS": "of its own"}}
 """A task or play keyword that makes our modules run as ordinary modules instead of inside Ansible's process."""
 
 RUNNER = "runner"
@@ -109,7 +109,7 @@ class Ansible:
 
     def _run(self, command: Sequence[str], environment: Mapping[str, str]) -> tuple[int, str, str]:
         """Run the command, and return its exit code, standard output and standard error."""
-        if self.forks and Path(command[0]).parent == _BIN and forked.serves(environment):
+        if self.forks and Path(command[0]).parent == _BIN and forked.can_fork(environment):
             with TemporaryDirectory() as place:
                 stdout, stderr = Path(place, "stdout"), Path(place, "stderr")
                 code = forked.run(command, environment, self.home, stdout, stderr, _TIMEOUT)

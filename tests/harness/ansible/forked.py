@@ -73,7 +73,7 @@ _PRELOADED_MODULES = (
 _CODE_CACHE = Path(__file__).parents[3] / ".build" / "compiled"
 
 
-def serves(environment: Mapping[str, str]) -> bool:
+def can_fork(environment: Mapping[str, str]) -> bool:
     """Whether a command with this environment may be forked."""
     return (
         not any(name.startswith(("LC_", "PYTHON")) for name in environment) and _LOCALE.items() <= environment.items()

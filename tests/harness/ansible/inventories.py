@@ -37,15 +37,15 @@ def write(directory: Path, topologies: dict[str, Any] | str, name: str = "app.cl
     return file
 
 
-def bare(value: Any) -> Any:
+def without_unsafe_marks(value: Any) -> Any:
     """Return the value without the ``__ansible_unsafe`` wrappers that ansible-inventory puts on untrusted text."""
     if isinstance(value, dict):
         return (
-            bare(value["__ansible_unsafe"])
+            without_unsafe_marks(value["__ansible_unsafe"])
             if set(value) == {"__ansible_unsafe"}
-            else {key: bare(inner) for key, inner in value.items()}
+            else {key: without_unsafe_marks(inner) for key, inner in value.items()}
         )
-    return [bare(inner) for inner in value] if isinstance(value, list) else value
+    return [without_unsafe_marks(inner) for inner in value] if isinstance(value, list) else value
 
 
 def is_untrusted(value: Any) -> bool:
@@ -58,7 +58,7 @@ def evaluate(ansible: Ansible, file: Path, host: str, expression: str, *argument
     return run.ok().of(host, "ansible.builtin.debug")["msg"]
 
 
-def listed(ansible: Ansible, file: Path, **environment: str) -> tuple[Run, dict[str, Any]]:
+def list_inventory(ansible: Ansible, file: Path, **environment: str) -> tuple[Run, dict[str, Any]]:
     """Run ``ansible-inventory --list``, and return the run and its parsed output even if a source fails."""
     run = ansible.run("ansible-inventory", "--list", "-i", str(file), **environment)
     return run, json.loads(run.stdout)

@@ -14,7 +14,7 @@ import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS, check_keys
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import checked
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import validate_options
 
 from tests.harness.ansible.command import Ansible
 from tests.harness.paths import ROOT
@@ -33,7 +33,7 @@ def check_topology(name: str, options: Mapping[str, Any]) -> None:
     """
     check_keys(name, options)
     known = {key: value for key, value in options.items() if key in TOPOLOGY_SPEC}
-    params = checked(name, TOPOLOGY_SPEC, {**known, "topology": name})
+    params = validate_options(name, TOPOLOGY_SPEC, {**known, "topology": name})
     if isinstance(known.get("config", {}).get("nodes"), str):
         params["config"]["nodes"] = []  # a template, which Ansible has split at its commas
     # Task files replace the driver, so the driver's rules for node names do not apply.
@@ -48,7 +48,7 @@ def check_role_variables(role: str, variables: Mapping[str, Any]) -> None:
     specs = yaml.safe_load((ROOT / "roles" / role / "meta" / "argument_specs.yml").read_text())["argument_specs"]
     options = specs["main"]["options"]
     given = {name: {**options.get(name, {}), "required": False} for name in variables if name in options}
-    checked(role, given, variables)
+    validate_options(role, given, variables)
     if role == "converge":
         check_topology(
             "of-the-role", completed_topology({key[len("topology_") :]: value for key, value in variables.items()})

@@ -19,7 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 
 from tests.harness.ansible.command import RUNNER, Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole, write_cookie
-from tests.harness.erlang.clusters import forget, lost
+from tests.harness.erlang.clusters import clear_link_events, lost_links
 from tests.harness.paths import ROOT
 
 EXAMPLES = ROOT / "docs" / "examples"
@@ -63,23 +63,23 @@ class Recipe:
 
     def converges(self, to: Sequence[Beam], pruned: Sequence[Beam] = ()) -> dict[str, Any]:
         """Run the recipe, and assert that it converges and cuts only the links of the pruned nodes."""
-        forget(self._nodes)
+        clear_link_events(self._nodes)
         result = _results(self.run().ok())[-1]
         assert (result["status"], result["converged"]) == (COMPLETE, True), result
         assert {action["node"] for action in result["pruned"]} == {node.name for node in pruned}
         assert is_whole(to)
-        assert lost(to, but=pruned) == {}
+        assert lost_links(to, but=pruned) == {}
         return result
 
     def fails(self, *reasons: str, playbook: tuple[str, ...] = ()) -> Run:
         """Run the recipe, and assert that it fails with these texts, changes nothing and cuts no link."""
-        forget(self._nodes)
+        clear_link_events(self._nodes)
         run = self.run(*playbook)
         assert run.code != 0, run.output
         for reason in reasons:
             assert reason in run.text, run.output
         assert not any(result.get("changed") for result in _results(run))
-        assert lost(self._nodes) == {}
+        assert lost_links(self._nodes) == {}
         return run
 
     def _has(self, name: str) -> bool:

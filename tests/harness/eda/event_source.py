@@ -19,7 +19,7 @@ from tests.harness.dns.nameserver import Nameserver
 from tests.harness.kubernetes.double import KubeDouble
 
 QUERY = "app.example.test"
-SOON = 60
+EVENT_TIMEOUT = 60
 QUIET = 1.5
 _COLLECTION = "ansible_collections.selfheal.cluster."
 
@@ -33,7 +33,7 @@ class Events:
 
     async def next(self) -> dict[str, Any]:
         taken = asyncio.ensure_future(self._queue.get())
-        await asyncio.wait({taken, self._source}, timeout=SOON, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait({taken, self._source}, timeout=EVENT_TIMEOUT, return_when=asyncio.FIRST_COMPLETED)
         if self._source.done():
             taken.cancel()
             self._source.result()
@@ -54,7 +54,7 @@ def run_source(test: Callable[[Events], Awaitable[None]], **args: Any) -> None:
             await test(Events(queue, source))
         finally:
             source.cancel()
-            await asyncio.wait({source}, timeout=SOON)
+            await asyncio.wait({source}, timeout=EVENT_TIMEOUT)
             assert source.done(), "the source did not stop"
             left = asyncio.all_tasks() - {asyncio.current_task()}
             assert all(task.cancelling() for task in left), f"the source left tasks behind: {left}"

@@ -324,7 +324,7 @@ def _temporary_home() -> Iterator[str]:
 
 
 class Startable(Protocol):
-    """The methods that :func:`fresh` needs on a node."""
+    """The methods that :func:`start_nodes` needs on a node."""
 
     def wait_ready(self) -> None: ...
 
@@ -335,7 +335,7 @@ F = TypeVar("F", bound=Startable)
 
 
 @contextmanager
-def fresh(kind: str, count: int, start: Callable[[str, int, Path], F]) -> Iterator[list[F]]:
+def start_nodes(kind: str, count: int, start: Callable[[str, int, Path], F]) -> Iterator[list[F]]:
     """Start ``count`` nodes, each on its own address and all on one port, and yield them once they are ready.
 
     :param start: starts one node, given its address, the port, and a home directory with the cookie.

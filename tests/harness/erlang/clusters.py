@@ -11,7 +11,7 @@ from typing import Any
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge, inspect
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
@@ -48,12 +48,12 @@ def topology(
     )
 
 
-def with_warnings(returned: Returned) -> dict[str, Any]:
+def with_warnings(returned: ModuleResult) -> dict[str, Any]:
     """Return a run's result values, with its warnings under the key ``warnings``."""
     return {**returned.values, "warnings": list(returned.warnings)}
 
 
-def outcome(wanted: Topology, *, inspects: bool = False, memory: str = "false") -> dict[str, Any]:
+def run_once(wanted: Topology, *, inspects: bool = False, memory: str = "false") -> dict[str, Any]:
     """Run a topology once and return the result. For a failed run it also has ``failed`` and ``msg``.
 
     :param memory: the state directory.
@@ -62,7 +62,7 @@ def outcome(wanted: Topology, *, inspects: bool = False, memory: str = "false") 
     try:
         return with_warnings(inspect(wanted, state=state) if inspects else converge(wanted, False, 5, state=state))
     except RoundError as error:
-        return {"failed": True, "msg": str(error), **with_warnings(Returned(error.result, error.warnings))}
+        return {"failed": True, "msg": str(error), **with_warnings(ModuleResult(error.result, error.warnings))}
 
 
 def heal(
@@ -74,20 +74,20 @@ def heal(
     return with_warnings(converge(topology(names, port or ports[0], **options), check, 5))
 
 
-def lost(nodes: Sequence[Beam], but: Sequence[Beam] = ()) -> dict[str, list[str]]:
+def lost_links(nodes: Sequence[Beam], but: Sequence[Beam] = ()) -> dict[str, list[str]]:
     """Return the peers that each node has lost, ignoring the nodes in ``but``."""
     expected = {node.name for node in but}
     downs = {node.name: [down for down in node.downs() if down not in expected] for node in nodes}
     return {name: found for name, found in downs.items() if found}
 
 
-def connects_itself(node: Beam, other: Beam) -> None:
+def keep_reconnecting(node: Beam, other: Beam) -> None:
     """Make ``node`` reconnect to ``other`` every 100 ms, as libcluster running on it would."""
     node.eval(
         f"spawn(fun() -> (fun Loop() -> net_kernel:connect_node('{other.name}'), timer:sleep(100), Loop() end)() end)"
     )
 
 
-def forget(nodes: Sequence[Beam]) -> None:
+def clear_link_events(nodes: Sequence[Beam]) -> None:
     for node in nodes:
         node.forget()

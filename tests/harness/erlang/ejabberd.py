@@ -21,7 +21,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.harness.erlang.beam import Beam, fresh, is_whole
+from tests.harness.erlang.beam import Beam, is_whole, start_nodes
 from tests.harness.waiting import wait_until
 
 BASENAME = "ejabberd"
@@ -112,7 +112,7 @@ class Ejabberd:
 @contextmanager
 def ejabberds(count: int) -> Iterator[list[Ejabberd]]:
     """Start ``count`` empty, unclustered nodes on one distribution port, without epmd."""
-    with fresh("ejabberd", count, Ejabberd) as nodes:
+    with start_nodes("ejabberd", count, Ejabberd) as nodes:
         yield nodes
 
 

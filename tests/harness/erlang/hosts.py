@@ -28,7 +28,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, running, write_cookie
-from tests.harness.erlang.clusters import outcome, topology
+from tests.harness.erlang.clusters import run_once, topology
 from tests.harness.paths import ROOT
 from tests.harness.pipes import pipe
 from tests.harness.waiting import wait_until
@@ -228,7 +228,7 @@ def _main() -> None:
     """Act as the controller: read the request from stdin, run it, and print the result."""
     order = json.load(sys.stdin)
     wanted = topology(order["names"], None, **order["options"])
-    json.dump(outcome(wanted, inspects=order["what"] == "inspect"), sys.stdout)
+    json.dump(run_once(wanted, inspects=order["what"] == "inspect"), sys.stdout)
 
 
 if __name__ == "__main__":

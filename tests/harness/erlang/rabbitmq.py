@@ -26,7 +26,7 @@ from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, fresh, join, write_cookie
+from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, join, start_nodes, write_cookie
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.waiting import wait_until
 
@@ -236,7 +236,7 @@ class Rabbit(Beam):
 @contextmanager
 def rabbits(count: int) -> Iterator[list[Rabbit]]:
     """``count`` fresh nodes that know nobody, on one distribution port, once RabbitMQ runs on all of them."""
-    with fresh("rabbitmq", count, lambda address, port, home: Rabbit(address, home, port)) as nodes:
+    with start_nodes("rabbitmq", count, lambda address, port, home: Rabbit(address, home, port)) as nodes:
         yield nodes
 
 

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs i
 from tests.harness.erlang.clusters import with_warnings
 
 
-class Files:
+class FileCluster:
     """A cluster in which each member is a directory and each link is a file, as in the exec driver's guide."""
 
     def __init__(self, directory: Path, count: int) -> None:
@@ -59,7 +59,7 @@ def shell(script: str, *words: str) -> list[str]:
     return ["sh", "-c", script.replace("{", "{{").replace("}", "}}"), "sh", *words]
 
 
-def reason(files: Files, script: str, **options: Any) -> str:
+def unreachable_reason(files: FileCluster, script: str, **options: Any) -> str:
     """Run ``script`` as the first member's ``list_nodes``, and return why that member is unreachable."""
     one = files.names[0]
     test = f'if [ "$1" = {one} ]; then {script}\nelse ls {shlex.quote(str(files.directory))}/"$1"; fi'

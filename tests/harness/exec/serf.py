@@ -124,7 +124,7 @@ def wait_failed(gone: Agent, observers: Sequence[Agent]) -> None:
     wait_until(lambda: all(node.members()[gone.name] == "failed" for node in observers), 90, f"{gone.name} to fail")
 
 
-def documented() -> dict[str, Any]:
+def documented_inventory() -> dict[str, Any]:
     """Return the inventory file from the exec driver's guide."""
     found: dict[str, Any] = yaml.safe_load(files(guide("exec"))["web.cluster.yml"])
     return found
@@ -135,7 +135,7 @@ def topology(nodes: Sequence[Agent], policy: dict[str, Any] | None = None, **opt
 
     :param options: the topology's other options; ``driver_config`` is added to what is documented.
     """
-    shown = documented()["topologies"]["web"]
+    shown = documented_inventory()["topologies"]["web"]
     driver_config = {**shown["driver_config"], **options.pop("driver_config", {})}
     return {
         **shown,

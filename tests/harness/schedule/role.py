@@ -86,7 +86,7 @@ def changed(run: Run) -> int:
     return int(count)
 
 
-def of_nodes(nodes: Sequence[Beam], **driver_config: Any) -> dict[str, Any]:
+def topology_of_nodes(nodes: Sequence[Beam], **driver_config: Any) -> dict[str, Any]:
     """Return a topology of these nodes that reads its cookie from a secret of the schedule."""
     return {
         "strategy": "static",

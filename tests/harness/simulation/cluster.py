@@ -27,7 +27,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pair
 
 
 class Cluster:
-    """The running nodes (``alive``), their ``links``, and the nodes that the controller cannot reach (``far``).
+    """The running nodes (``alive``), their ``links``, and the nodes that the controller cannot reach (``unreachable``).
 
     :param islands: groups of running nodes, each a full mesh.
     :param transitive: a connect links all nodes of both islands, as Erlang's ``global`` does.
@@ -38,7 +38,7 @@ class Cluster:
         self.alive = {name for island in islands for name in island}
         self.links: set[frozenset[str]] = set()
         self.unsynced: set[frozenset[str]] = set()
-        self.far: set[str] = set()
+        self.unreachable: set[str] = set()
         for island in islands:
             self.complete(island)
 
@@ -82,7 +82,7 @@ class Cluster:
 
 
 class SimulatedDriver(Driver):
-    """A driver that performs actions on a :class:`Cluster`, one at a time. ``begun`` lists the actions it started.
+    """A driver that performs actions on a :class:`Cluster`, one at a time. It records them in ``started_actions``.
 
     :param failing_connects: how many connect stages fail before one succeeds.
     :param seconds: how long each action takes.
@@ -100,7 +100,7 @@ class SimulatedDriver(Driver):
         self.failing_connects = failing_connects
         self.seconds = seconds
         self.outcomes = dict(outcomes)
-        self.begun: list[Action] = []
+        self.started_actions: list[Action] = []
         self._has_unknown_outcome = False
 
     @property
@@ -128,10 +128,10 @@ class SimulatedDriver(Driver):
         self.failing_connects -= fails
         for action in stage:
             if not self._has_unknown_outcome:
-                await atomic(partial(self._one, action, fails, report))
+                await atomic(partial(self._perform_action, action, fails, report))
 
-    async def _one(self, action: Action, fails: bool, report: Report) -> None:
-        self.begun.append(action)
+    async def _perform_action(self, action: Action, fails: bool, report: Report) -> None:
+        self.started_actions.append(action)
         await asyncio.sleep(self.seconds)
         outcome = self.outcomes.pop(action.node, None) or self._change(action, fails)
         self._has_unknown_outcome = isinstance(outcome, Unknown)
@@ -156,6 +156,6 @@ class SimulatedDriver(Driver):
         pass
 
     def _read_view(self, name: str) -> View | Unreachable:
-        if name in self.cluster.alive - self.cluster.far:
+        if name in self.cluster.alive - self.cluster.unreachable:
             return self.cluster.view(name)
         return Unreachable("it does not answer")

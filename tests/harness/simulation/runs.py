@@ -36,14 +36,14 @@ class Clock:
     def __call__(self) -> Moment:
         return self.now
 
-    def passes(self, seconds: float) -> None:
+    def advance(self, seconds: float) -> None:
         self.now = self.now._replace(seconds=self.now.seconds + seconds, wall=self.now.wall + seconds)
 
-    def jumps(self, seconds: float) -> None:
+    def shift_wall_clock(self, seconds: float) -> None:
         """Move the wall clock without the monotonic clock."""
         self.now = self.now._replace(wall=self.now.wall + seconds)
 
-    def starts_anew(self) -> None:
+    def reboot(self) -> None:
         self.now = self.now._replace(boot="the next boot", seconds=5.0)
 
 
@@ -63,7 +63,7 @@ class Runs:
         )
         self.folder = Path(folder_of(str(place / "memory"), self.topology) or "")
 
-    def memory(self) -> TopologyState:
+    def open_state(self) -> TopologyState:
         return TopologyState(self.topology, str(self.folder), backend=Backend(clock=self.clock))
 
     def converge(self, listed: Iterable[str] | Discovery, check: bool = False) -> MembershipResult:
@@ -80,15 +80,15 @@ class Runs:
         found = listed if isinstance(listed, Discovery) else Discovery.complete([Node(name) for name in listed])
 
         async def poll(attempt: int, pause: float) -> Discovery:
-            return await self._ask(found, attempt)
+            return await self._discover(found, attempt)
 
-        reconciler = Reconciler(self.topology, SimulatedDriver(self.cluster), record, poll, self.memory())
+        reconciler = Reconciler(self.topology, SimulatedDriver(self.cluster), record, poll, self.open_state())
         try:
             asyncio.run(work(reconciler))
         finally:
             self.warnings = record.warnings
 
-    async def _ask(self, found: Discovery, attempt: int) -> Discovery:
+    async def _discover(self, found: Discovery, attempt: int) -> Discovery:
         """Return the discovery for one poll. A subclass may override it."""
         return found
 

@@ -99,7 +99,7 @@ class SimulatedTable(ABC):
         topology = topology_of({"topology": "table", "strategy": "static", "config": {"nodes": []}, **options})
         state = TopologyState(topology, str(self._state_directory), backend=Backend(clock=self._clock))
         record = RunRecord(topology.name, False)
-        self._clock.passes(_RUN_INTERVAL)
+        self._clock.advance(_RUN_INTERVAL)
 
         async def poll(_attempt: int, delay: float) -> Discovery:
             await asyncio.sleep(delay)

@@ -44,7 +44,7 @@ def run(work: Coroutine[Any, Any, T]) -> T:
         return runner.run(work)
 
 
-def at_once(work: Callable[[], T]) -> asyncio.Future[T]:
+def run_without_thread(work: Callable[[], T]) -> asyncio.Future[T]:
     """Do the work now and return a finished future. It replaces ``to_thread`` in virtual time."""
     future: asyncio.Future[T] = asyncio.get_running_loop().create_future()
     try:

@@ -30,7 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.erlang.beam import BASENAME, Beam, running
-from tests.harness.erlang.clusters import outcome
+from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.hosts import Namespace
 from tests.harness.paths import ROOT
 from tests.harness.pipes import pipe
@@ -110,7 +110,7 @@ def heartbeats(
 
 
 @contextmanager
-def all_send(nodes: Sequence[Beam], port: int = PORT, **options: Any) -> Iterator[None]:
+def all_heartbeats(nodes: Sequence[Beam], port: int = PORT, **options: Any) -> Iterator[None]:
     with ExitStack() as stack:
         for node in nodes:
             stack.enter_context(heartbeats(node, port, **options))
@@ -220,7 +220,7 @@ def is_open(port: int, address: str = GROUP) -> bool:
     return f" {packed:08X}:{port:04X} " in Path("/proc/net/udp").read_text()
 
 
-def listing(params: Mapping[str, Any]) -> dict[str, Any]:
+def discovery_result(params: Mapping[str, Any]) -> dict[str, Any]:
     """Run a discovery, and return its result or its error as plain data."""
     try:
         found = discover(source_of(params))
@@ -274,7 +274,7 @@ def _main() -> None:
         _flood(*json.loads(sys.stdin.readline()))
         return
     params = json.load(sys.stdin)
-    result = listing(params) if sys.argv[1] == "discover" else outcome(topology_of(params))
+    result = discovery_result(params) if sys.argv[1] == "discover" else run_once(topology_of(params))
     json.dump(result, sys.stdout)
 
 

@@ -182,9 +182,9 @@ def test_deleted_pod_is_reported_as_down_but_another_404_is_not(api: KubeDouble)
     node = Node("chat@10.1.0.9", attributes={"pod_name": "chat-9", "namespace": "prod"})
     error = failure(api, node)
     assert error.reason.endswith('answered 404: pods "chat-9" not found; the pod may have been deleted')
-    assert error.hopeless
+    assert error.is_down
     api.fail(404, "the server could not find the requested resource", on="/portforward")
-    assert not failure(api, node).hopeless
+    assert not failure(api, node).is_down
 
 
 def documented_rules(role: str) -> list[dict[str, Any]]:

@@ -43,7 +43,7 @@ def test_unlisted_member_without_a_pod_is_reported_as_down(api: KubeDouble) -> N
     assert error.reason == (
         "chat@10.1.0.9: discovery does not list it, and no pod in namespace 'prod' or 'team' has its address"
     )
-    assert error.hopeless
+    assert error.is_down
 
 
 def test_finished_pod_is_not_used_for_an_unlisted_member(api: KubeDouble) -> None:

@@ -57,4 +57,4 @@ def test_topologies_find_their_state_of_version_1(tmp_path, monkeypatch):
     assert chat.absence.evidence({}).missing.keys() == {"app@10.0.0.3"}
     assert (chat.prune_budget.spent(), chat.run_log.verdict) == ({"app@10.0.0.4"}, "not_whole")
     assert [(change["event"], change["node"]) for change in chat.run_log.changes()] == [("left", "app@10.0.0.4")]
-    assert (kv.table.has_intent, kv.table.ours, kv.table.known) == (True, {"b2"}, {"a1": "10.0.0.1"})
+    assert (kv.table.has_intent, kv.table.added_members, kv.table.known) == (True, {"b2"}, {"a1": "10.0.0.1"})

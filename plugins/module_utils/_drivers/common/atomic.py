@@ -29,7 +29,7 @@ async def atomic(part: Callable[[], Awaitable[T]]) -> T:
         raise
 
 
-async def changed(action: Action, change: Callable[[], Awaitable[Outcome]], report: Report) -> None:
+async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcome]], report: Report) -> None:
     """Perform and report one action as an atomic part."""
 
     async def part() -> None:
@@ -38,7 +38,7 @@ async def changed(action: Action, change: Callable[[], Awaitable[Outcome]], repo
     await atomic(part)
 
 
-async def side_by_side(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
+async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
     """Run coroutines concurrently. An interruption is passed to each, and raised once all have ended."""
     tasks = [asyncio.ensure_future(part()) for part in parts]
     try:
@@ -52,7 +52,7 @@ async def side_by_side(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
                     task.cancel()
 
 
-async def finished(begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]) -> None:
+async def run_with_final_step(begin: Callable[[], Awaitable[None]], finish: Callable[[], Awaitable[None]]) -> None:
     """Run ``begin``, then run ``finish`` even if the run was interrupted.
 
     :param begin: starts the changes, and can be interrupted between them.

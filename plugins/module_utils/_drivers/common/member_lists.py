@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
-from ..._model.addresses import canonical, same_text
+from ..._model.addresses import canonical, normalize_host
 from ..._model.endpoints import endpoint_in
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
 from ..._model.nodes import Node
@@ -94,19 +94,19 @@ class ClusterSnapshot(Generic[R]):
     """Everything that one observation found.
 
     ``main``: the authoritative report. ``reports``: the report of each desired node that is a member. ``others``: the
-    reports of members that responded at their own addresses, by id. ``strangers``: the reports of desired nodes that
-    are not members. ``silent``: the host and addresses of each desired node that is not in ``reports``. ``addresses``:
-    the addresses of each host in the member list, empty if its name does not resolve. ``connected``: for each member
-    id, the ids of its connected peers. ``lost``: the ids of members whose data is gone. Unless it responds, such a
-    member matches no desired node, whatever its address. ``ports``: the ports of each desired node. ``refusing``: the
-    desired nodes whose host refused the connection. ``listed_as``: the name under which the source listed a member in
-    an earlier run, by id.
+    reports of members that responded at their own addresses, by id. ``foreign_nodes``: the reports of desired nodes
+    that are not members. ``silent``: the host and addresses of each desired node that is not in ``reports``.
+    ``addresses``: the addresses of each host in the member list, empty if its name does not resolve.
+    ``connected``: for each member id, the ids of its connected peers. ``lost``: the ids of members whose data is gone.
+    Unless it responds, such a member matches no desired node, whatever its address. ``ports``: the ports of each
+    desired node. ``refusing``: the desired nodes whose host refused the connection. ``listed_as``: the name under which
+    the source listed a member in an earlier run, by id.
     """
 
     main: R
     reports: Mapping[str, R]
     others: Mapping[str, R] = field(default_factory=dict)
-    strangers: Mapping[str, R] = field(default_factory=dict)
+    foreign_nodes: Mapping[str, R] = field(default_factory=dict)
     silent: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
     connected: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
@@ -150,7 +150,7 @@ class ClusterSnapshot(Generic[R]):
             if member.id not in self.lost or member.id in self.responding:
                 # Members may share the URL for clients, such as that of a proxy.
                 for node in self._silent_on(hosts_in(member.peers)):
-                    if node not in self.strangers and _has_client_port(member, self.ports_of(node)):
+                    if node not in self.foreign_nodes and _has_client_port(member, self.ports_of(node)):
                         found[node] = self.names[member.id]
         return {node: name for node, name in found.items() if node not in self.names.values()}
 
@@ -173,7 +173,7 @@ class ClusterSnapshot(Generic[R]):
     def ports_of(self, node: str) -> NodePorts:
         return self.ports.get(node, _NO_PORTS)
 
-    def table(self, system: str, desired: AbstractSet[str], leads: bool = True) -> MemberTable:
+    def table(self, system: str, desired: AbstractSet[str], needs_leader: bool = True) -> MemberTable:
         """Build the member table.
 
         :param desired: the nodes that are to be members.
@@ -182,7 +182,7 @@ class ClusterSnapshot(Generic[R]):
         leader = next((report.leader for report in self.responding.values() if report.proven), None)
         strangers = {
             name: "it is not a member, and it has data or belongs to another cluster"
-            for name, report in self.strangers.items()
+            for name, report in self.foreign_nodes.items()
             if not report.blank
         }
         return MemberTable(
@@ -192,7 +192,7 @@ class ClusterSnapshot(Generic[R]):
             self._doubt(entries),
             frozenset(desired).difference(self.names.values(), strangers, self.aliases),
             strangers,
-            leads,
+            needs_leader,
             details={self.names[member.id]: self._details(member, leader) for member in self.main.members},
         )
 
@@ -259,7 +259,7 @@ class ClusterSnapshot(Generic[R]):
             if node in on_its_host:
                 return node
             is_unmatched = node not in self.names.values() and not (
-                node in self.strangers and self.strangers[node].blank
+                node in self.foreign_nodes and self.foreign_nodes[node].blank
             )
             lacks_address = is_unknown or not any(map(canonical, addresses))
             if is_unmatched and lacks_address and not self._is_another_server(node, member):
@@ -286,8 +286,10 @@ class ClusterSnapshot(Generic[R]):
 
     def _silent_on(self, hosts: Iterable[str]) -> list[str]:
         """Return the nodes of ``silent`` that are on one of these hosts."""
-        places = {same_text(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
-        return [node for node, addresses in self.silent.items() if not places.isdisjoint(map(same_text, addresses))]
+        places = {normalize_host(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
+        return [
+            node for node, addresses in self.silent.items() if not places.isdisjoint(map(normalize_host, addresses))
+        ]
 
     def _details(self, member: Member, leader: Optional[str]) -> Details:
         report = self.responding.get(member.id)
@@ -350,7 +352,7 @@ def hosts_in(urls: Iterable[str]) -> tuple[str, ...]:
 
 def places_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
     """Return the normalised host and the port of each URL."""
-    return frozenset((same_text(one.host), one.port) for one in map(endpoint_in, urls) if one and one.port)
+    return frozenset((normalize_host(one.host), one.port) for one in map(endpoint_in, urls) if one and one.port)
 
 
 def ports_in(urls: Iterable[str]) -> frozenset[int]:

@@ -11,9 +11,9 @@ from typing import Awaitable, Callable
 from ..._model.observation import Observation
 
 _POLL = 0.1
-SETTLE = 15.0
+SETTLE_TIMEOUT = 15.0
 """Seconds to wait for a mesh to complete its links. 20 to 50 Erlang nodes need up to 4."""
-UNCHANGED = 5.0
+UNCHANGED_TIMEOUT = 5.0
 """Seconds without a change in the views after which the wait ends."""
 
 
@@ -41,7 +41,7 @@ async def until_stable(holds: Callable[[], Awaitable[bool]], seconds: float, las
         await until(broken, lasts, poll)
 
 
-async def settled(
+async def observe_until_settled(
     observe: Callable[[], Awaitable[Observation]], done: Callable[[Observation], bool], poll: float
 ) -> Observation:
     """Observe the cluster until ``done`` returns True, the views stop changing, or the timeout expires.
@@ -49,12 +49,12 @@ async def settled(
     :returns: the last observation.
     """
     now = asyncio.get_running_loop().time
-    deadline = now() + SETTLE
+    deadline = now() + SETTLE_TIMEOUT
     last_change, last = now(), None
     while True:
         observation = await observe()
         if observation != last:
             last_change, last = now(), observation
-        if done(observation) or now() > deadline or now() - last_change > UNCHANGED:
+        if done(observation) or now() > deadline or now() - last_change > UNCHANGED_TIMEOUT:
             return observation
         await asyncio.sleep(poll)

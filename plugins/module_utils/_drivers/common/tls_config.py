@@ -26,7 +26,7 @@ _MAX_BYTES = 4 * 1024 * 1024
 _PRIVATE_KEY = "PRIVATE KEY-----"
 
 
-def tls_of(driver_config: Mapping[str, Any]) -> Optional[Tls]:
+def load_tls(driver_config: Mapping[str, Any]) -> Optional[Tls]:
     """Build the TLS settings of a driver, or return None if ``tls`` is unset.
 
     :raises OptionError: a file is missing, unreadable or invalid, or the key does not match the certificate.

@@ -20,13 +20,13 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, View
 from ..._model.plan import Action
 from ..base import Problems, Report, report_problems
-from ..common.atomic import atomic, finished
+from ..common.atomic import atomic, run_with_final_step
 from ..common.beam.forms import (
     EMPTY,
     atom,
     block,
     call,
-    evaluation,
+    eval_call,
     fun,
     if_true,
     integer,
@@ -109,7 +109,7 @@ class Joiner:
     async def _join(self, node: Node, member: Node) -> Optional[str]:
         await self._members.view(member)  # Joining a member that does not run returns ok and does nothing.
         answer = await self._members.call(
-            node.name, evaluation(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
+            node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
         )
         problem = join_problem(answer)
         if problem:
@@ -169,7 +169,7 @@ class Leaver:
         async def verify() -> None:
             report_problems(await self._verify_removals(reasons, staying), report)
 
-        await finished(call_each, verify)
+        await run_with_final_step(call_each, verify)
 
     async def _verify_removals(self, reasons: Mapping[Action, Optional[str]], staying: Sequence[Node]) -> Problems:
         """Verify the removals on the remaining members.
@@ -204,7 +204,7 @@ class Leaver:
     async def _call_leave_or_forget(self, action: Action) -> Optional[str]:
         try:
             if action.observer == action.node:
-                return leave_problem(await self._members.call(action.node, evaluation(_LEAVE, {})))
+                return leave_problem(await self._members.call(action.node, eval_call(_LEAVE, {})))
             answer = await self._members.call(str(action.observer), forget_call(action.node))
             return forget_problem(answer)
         except ConnectionLost as error:

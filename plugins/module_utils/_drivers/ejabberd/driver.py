@@ -15,14 +15,14 @@ from ..._model.options import DriverOptions, Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.links.joins_alone import JoinsAlone
 from ..base import Report
-from ..common.beam.driver import BEAM, BeamDriver, check_nodes, check_source
+from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_nodes, check_source
 from ..common.beam.members import BeamMembers
-from ..common.beam.opener import Opener
+from ..common.beam.opener import ConnectionOpener
 from .changes import Joiner, Leaver
 from .view import EjabberdQuery
 
 OPTIONS = DriverOptions(
-    BEAM, erlang_names=True, policy=("accept_loss",), check_source=check_source, check_nodes=check_nodes
+    BEAM_OPTIONS, erlang_names=True, policy=("accept_loss",), check_source=check_source, check_nodes=check_nodes
 )
 
 
@@ -35,7 +35,7 @@ class EjabberdDriver(BeamDriver):
             comes_back=True,
             accept_loss=topology.policy.accept_loss,
         )
-        super().__init__(BeamMembers(topology.driver_config, Opener(topology), EjabberdQuery))
+        super().__init__(BeamMembers(topology.driver_config, ConnectionOpener(topology), EjabberdQuery))
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
         if stage[0].kind == PRUNE:

@@ -9,14 +9,14 @@ from typing import Any, Sequence
 
 from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection
-from ..._erldist.terms import names_in
+from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.observation import View
 from ..common.beam.forms import (
     Form,
     atom,
     call,
-    evaluation,
+    eval_call,
     for_each,
     if_true,
     integer,
@@ -26,7 +26,7 @@ from ..common.beam.forms import (
     tuple_of,
     variable,
 )
-from ..common.beam.query import ViewQuery, returned
+from ..common.beam.query import ViewQuery, result_or_raise
 
 _NOT_RUNNING = "not_running"
 _TABLE = variable("Table")
@@ -75,7 +75,7 @@ non-empty tables that some member lacks. The number of records on other nodes is
 
 _IS_RUNNING = call("lists", "keymember", atom("ejabberd"), integer(1), call("application", "which_applications"))
 _ANSWER = tuple_of(KNOWN, RUNNING, TABLES_WITH_RECORDS, call("init", "get_status"), _UNDER_REPLICATED_TABLES)
-_VIEW_CALL = evaluation(if_true(operation("andalso", _IS_RUNNING, IS_LOADED), _ANSWER, atom(_NOT_RUNNING)), {})
+_VIEW_CALL = eval_call(if_true(operation("andalso", _IS_RUNNING, IS_LOADED), _ANSWER, atom(_NOT_RUNNING)), {})
 """The call that returns the members and the non-empty tables, or ``not_running`` while ejabberd is starting."""
 
 
@@ -88,7 +88,7 @@ class EjabberdQuery(ViewQuery):
         self.desired = desired
 
     async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> View:
-        return parse_view(connection.name, returned(answers[0]))
+        return parse_view(connection.name, result_or_raise(answers[0]))
 
 
 def parse_view(observer: str, answer: Any) -> View:
@@ -101,16 +101,16 @@ def parse_view(observer: str, answer: Any) -> View:
     if not isinstance(answer, tuple) or len(answer) != 5:
         raise UnreachableError("the member returned a malformed reply to the membership query")
     known, running, tables, status, rare = answer
-    linked = names_in(running, "ejabberd_cluster:get_nodes") - {observer}
-    peers = names_in(known, "ejabberd_cluster:get_known_nodes").union(linked) - {observer}
+    linked = parse_node_names(running, "ejabberd_cluster:get_nodes") - {observer}
+    peers = parse_node_names(known, "ejabberd_cluster:get_known_nodes").union(linked) - {observer}
     down = peers - linked
     return View(
         observer,
         peers,
         down=down,
         stopping=isinstance(status, tuple) and status[:1] == ("stopping",),
-        holds=names_in(tables, "mnesia:system_info(local_tables)"),
-        rare=_parse_under_replicated(rare, down, observer),
+        holds=parse_node_names(tables, "mnesia:system_info(local_tables)"),
+        partly_replicated=_parse_under_replicated(rare, down, observer),
     )
 
 
@@ -120,7 +120,7 @@ def _parse_under_replicated(answer: Any, down: frozenset[str], observer: str) ->
         raise UnreachableError("the member returned a malformed list of table replicas")
     found: set[tuple[str, str]] = set()
     for table, owners in answer:
-        names = names_in(owners, "mnesia_lib:copy_holders")
+        names = parse_node_names(owners, "mnesia_lib:copy_holders")
         if observer in names or names <= down:
             found.update((name, f"table:{table}") for name in names)
     return frozenset(found)

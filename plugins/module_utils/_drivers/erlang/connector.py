@@ -17,8 +17,8 @@ from ..._model.graph import missing_inside_islands
 from ..._model.nodes import Node
 from ..._model.plan import Action
 from ..base import Problems, Report, report_problems
-from ..common.atomic import atomic, finished
-from ..common.beam.forms import atom, block, call, evaluation, list_of, match, variable
+from ..common.atomic import atomic, run_with_final_step
+from ..common.beam.forms import atom, block, call, eval_call, list_of, match, variable
 from ..common.polling import until
 from .fence import LEAVE, FencedOpener, needs_leave_call
 from .members import ErlangMembers
@@ -86,7 +86,7 @@ class ErlangConnector:
             tried = await self._connect_with_retry(prepared, unfenced)
             report_problems({**problems, **tried}, report)
 
-        await finished(prepare, connect_prepared)
+        await run_with_final_step(prepare, connect_prepared)
 
     async def _connect_with_retry(self, actions: Sequence[Action], unfenced: Collection[str]) -> Problems:
         tried = await self._connect_all(actions)
@@ -128,7 +128,7 @@ class ErlangConnector:
         self._members.mesh.rejoined.add(name)
         bindings = {"Milliseconds": int(_RECONNECT_DELAY * 1000), "Connect": _CONNECT_NODE}
         try:
-            answer = await self._members.call(name, evaluation(_LEAVE_AND_RECONNECT, bindings))
+            answer = await self._members.call(name, eval_call(_LEAVE_AND_RECONNECT, bindings))
         except (UnreachableError, BadRpc) as error:
             return error.reason
         problem = await self._pruner.leave(name) if needs_leave_call(answer) else None

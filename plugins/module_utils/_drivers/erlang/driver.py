@@ -18,20 +18,20 @@ from ..._rules.links.exclusive import Exclusive
 from ..._rules.links.pairwise import Pairwise
 from ..._rules.links.transitive import Transitive
 from ..base import Report
-from ..common.beam.driver import BEAM, BeamDriver, check_nodes, check_source
+from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_nodes, check_source
 from .connector import ErlangConnector
 from .members import ErlangMembers
 from .mfa import parse_mfa
 from .pruner import ErlangPruner
 
 OPTIONS = DriverOptions(
-    {**BEAM, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},
+    {**BEAM_OPTIONS, "mesh_only": Option("bool", False), "preset": Option(choices=("ejabberd",))},
     erlang_names=True,
-    takes=(*CALLS, FENCE),
-    instead={"preset": (*CALLS, FENCE, "mesh_only"), "disconnect": (FENCE,)},
+    supported=(*CALLS, FENCE),
+    conflicts={"preset": (*CALLS, FENCE, "mesh_only"), "disconnect": (FENCE,)},
     other_driver="preset",
     # libcluster 3.5's own values, so that a configuration can be carried over as it is.
-    own_way={
+    builtin_calls={
         "connect": ["net_kernel", "connect_node", []],
         "disconnect": ["erlang", "disconnect_node", []],
         "list_nodes": ["erlang", "nodes", ["connected"]],

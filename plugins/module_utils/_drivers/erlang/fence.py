@@ -29,7 +29,7 @@ from ..common.beam.forms import (
     atom,
     block,
     call,
-    evaluation,
+    eval_call,
     for_each,
     if_true,
     integer,
@@ -41,7 +41,7 @@ from ..common.beam.forms import (
     tuple_of,
     variable,
 )
-from ..common.beam.opener import Opener
+from ..common.beam.opener import ConnectionOpener
 
 _HMAC_PREFIX = b"selfheal.cluster fence of "
 _NOT_FENCED = "not_fenced"
@@ -116,7 +116,7 @@ class Fence:
         split the cluster. A node that is already fenced keeps its saved cookies.
         """
         names = [Atom(member) for member in members if member != name]
-        return evaluation(_FENCE, {"Members": names, "New": Atom(self.cookie_of(name))})
+        return eval_call(_FENCE, {"Members": names, "New": Atom(self.cookie_of(name))})
 
     @staticmethod
     def leave_problem(answer: Any) -> Optional[str]:
@@ -128,10 +128,10 @@ class Fence:
 
     def unfence_call(self, name: str) -> RemoteCall:
         """Build the call in which a node restores its cookies. It returns true if they are restored, now or earlier."""
-        return evaluation(_UNFENCE, {"New": Atom(self.cookie_of(name))})
+        return eval_call(_UNFENCE, {"New": Atom(self.cookie_of(name))})
 
 
-class FencedOpener(Opener):
+class FencedOpener(ConnectionOpener):
     """An opener that also reaches fenced nodes. ``fenced``: the nodes that accepted the cookie of their fence."""
 
     def __init__(self, topology: Topology) -> None:

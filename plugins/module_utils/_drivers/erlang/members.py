@@ -12,14 +12,14 @@ from typing import Any, Mapping, Optional, Sequence
 from ..._erldist.calls import CallResult
 from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc
-from ..._erldist.terms import names_in
+from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.member_table import TableReport
 from ..._model.observation import View
 from ..._model.options import Topology
 from ..common.beam.members import BeamMembers
-from ..common.beam.opener import Opener
-from ..common.beam.query import ViewQuery, returned
+from ..common.beam.opener import ConnectionOpener
+from ..common.beam.query import ViewQuery, result_or_raise
 from .fence import FencedOpener
 from .mfa import Mfa
 from .table_probe import parse_table, table_call
@@ -53,7 +53,7 @@ class ErlangMembers(BeamMembers):
         self.fencing = FencedOpener(topology) if topology.policy.fence else None
         self.mesh = Mesh()
         query = partial(_MeshQuery, self.mesh, topology.driver_config, list_nodes)
-        super().__init__(topology.driver_config, self.fencing or Opener(topology), query)
+        super().__init__(topology.driver_config, self.fencing or ConnectionOpener(topology), query)
 
 
 class _MeshQuery(ViewQuery):
@@ -88,11 +88,11 @@ class _MeshQuery(ViewQuery):
         state = self._record_state(answer)
         if isinstance(listing, BadRpc):
             raise UnreachableError(list_nodes.problem(connection.name, list_nodes.call(), listing))
-        peers = names_in(listing, "list_nodes") - {connection.own_name, connection.name}
+        peers = parse_node_names(listing, "list_nodes") - {connection.own_name, connection.name}
         return View(connection.name, peers, stopping=state.stopping, table=await self._read_table(connection, state))
 
     def _record_state(self, answer: CallResult) -> MemberState:
-        state = self._query.parse(returned(answer))
+        state = self._query.parse(result_or_raise(answer))
         self._mesh.global_mesh |= state.global_mesh
         self._mesh.exclusive |= state.exclusive
         self._mesh.by_hand |= state.by_hand
@@ -102,4 +102,4 @@ class _MeshQuery(ViewQuery):
         if not state.may_have_table:
             return None
         (answer,) = await connection.call_all([table_call(self._server_timeout)], self._timeout)
-        return parse_table(returned(answer))
+        return parse_table(result_or_raise(answer))

@@ -13,13 +13,13 @@ from __future__ import annotations
 from typing import Any, Optional
 
 from ..._erldist.calls import RemoteCall
-from ..._erldist.terms import names_in
+from ..._erldist.terms import parse_node_names
 from ..._model.member_table import TableReport
 from ..common.beam.forms import (
     EMPTY,
     atom,
     call,
-    evaluation,
+    eval_call,
     for_each,
     if_true,
     integer,
@@ -73,7 +73,7 @@ def table_call(timeout: float) -> RemoteCall:
 
     :param timeout: seconds for RabbitMQ to report whether it is partitioned.
     """
-    return evaluation(_TABLE, {"Milliseconds": int(timeout * 1000)})
+    return eval_call(_TABLE, {"Milliseconds": int(timeout * 1000)})
 
 
 def parse_table(answer: Any) -> Optional[TableReport]:
@@ -85,4 +85,6 @@ def parse_table(answer: Any) -> Optional[TableReport]:
         return None
     if answer == _SHARED:
         return TableReport(MNESIA)
-    return TableReport(RABBITMQ, None if answer == _UNKNOWN else names_in(answer, "rabbit_node_monitor:partitions()"))
+    return TableReport(
+        RABBITMQ, None if answer == _UNKNOWN else parse_node_names(answer, "rabbit_node_monitor:partitions()")
+    )

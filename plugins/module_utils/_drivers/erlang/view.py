@@ -8,18 +8,18 @@ from __future__ import annotations
 from typing import Any, Collection, NamedTuple, Optional
 
 from ..._erldist.calls import RemoteCall
-from ..._erldist.terms import Atom, names_in
+from ..._erldist.terms import Atom, parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.member_table import TableReport
 from ..._model.observation import View
-from ..._model.policy import REJOINED_LATELY
+from ..._model.policy import REJOIN_WINDOW
 from ..common.beam.forms import (
     EMPTY,
     Form,
     atom,
     block,
     call,
-    evaluation,
+    eval_call,
     if_true,
     integer,
     length,
@@ -78,7 +78,7 @@ class StateQuery:
     def _call(self, unsynced: Form) -> RemoteCall:
         expression = block(*_COMPARE, tuple_of(*_STATE, self._has_table, unsynced))
         names = [Atom(name) for name in sorted(self.desired)]
-        return evaluation(expression, {"Desired": names, "Milliseconds": self._milliseconds})
+        return eval_call(expression, {"Desired": names, "Milliseconds": self._milliseconds})
 
     def parse(self, answer: Any) -> MemberState:
         """Parse a member's answer.
@@ -89,22 +89,22 @@ class StateQuery:
             raise UnreachableError("the member returned a malformed reply to the membership query")
         missing, extra, hidden, status, hidden_flag, *kernel, rejoined_ago, has_table, unsynced = answer
         prevent_overlapping, connect_all, auto_connect = kernel
-        peers = self.desired - names_in(missing, "nodes(visible)")
+        peers = self.desired - parse_node_names(missing, "nodes(visible)")
         if extra:
-            peers |= names_in(extra, "nodes(visible)")
+            peers |= parse_node_names(extra, "nodes(visible)")
         is_hidden = isinstance(hidden_flag, tuple) and hidden_flag[:1] == ("ok",)
         global_mesh = connect_all != ("ok", "false") and not is_hidden
         return MemberState(
             visible=peers,
             # The same object where possible: with thousands of members these sets take most of the memory.
-            synced=peers - names_in(unsynced, "get_synced") if unsynced else peers,
-            hidden=names_in(hidden, "nodes(hidden)"),
+            synced=peers - parse_node_names(unsynced, "get_synced") if unsynced else peers,
+            hidden=parse_node_names(hidden, "nodes(hidden)"),
             stopping=isinstance(status, tuple) and status[:1] == ("stopping",),
             is_hidden=is_hidden,
             global_mesh=global_mesh,
             exclusive=global_mesh and prevent_overlapping == ("ok", "true"),
             by_hand=auto_connect in (("ok", "once"), ("ok", "never")),
-            rejoined=isinstance(rejoined_ago, int) and rejoined_ago < REJOINED_LATELY,
+            rejoined=isinstance(rejoined_ago, int) and rejoined_ago < REJOIN_WINDOW,
             may_have_table=has_table == "true",
         )
 

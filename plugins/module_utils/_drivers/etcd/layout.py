@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
 
-from ..._model.addresses import canonical, same_text
+from ..._model.addresses import canonical, normalize_host
 from ..._model.endpoints import HTTP, HTTPS, Endpoint, endpoint_in, port_of
 from ..._model.nodes import Node
 from ..common.member_lists import Member, NodePorts, host_of, hosts_in, places_in, ports_in
@@ -51,7 +51,7 @@ class Layout:
         :param queried: the port on which the node is queried.
         """
         given = peer_addresses_of(node, self.config)
-        own_hosts = {same_text(host) for host in (host_of(node), node.name.rpartition("@")[2])}
+        own_hosts = {normalize_host(host) for host in (host_of(node), node.name.rpartition("@")[2])}
         listed = {port for port in (node.port, node.peer_port) if port and port != queried}
         return NodePorts(
             self._client_port(node),
@@ -183,10 +183,10 @@ class Layout:
         own = self._places(host_of(node)) | {self._host(node, _peers)}
         # A name that does not resolve here is a client host too, so it is not on a separate network.
         shared = {host for _node, one in self.examples for host in _names(one.clients) if not self.addresses.get(host)}
-        return any(own & self._places(host) or same_text(host) in shared for host in hosts_in(urls))
+        return any(own & self._places(host) or normalize_host(host) in shared for host in hosts_in(urls))
 
     def _places(self, host: str) -> set[str]:
-        return {same_text(place) for place in (host, *self.addresses.get(host, ()))}
+        return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
     def _in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
         """Return the first URL whose host and port one of the members uses."""
@@ -215,7 +215,7 @@ def _clients(member: Member) -> Sequence[str]:
 
 def _names(urls: Iterable[str]) -> list[str]:
     """Return the hosts of URLs that are names and not IP addresses."""
-    return [same_text(host) for host in hosts_in(urls) if not canonical(host.partition("%")[0])]
+    return [normalize_host(host) for host in hosts_in(urls) if not canonical(host.partition("%")[0])]
 
 
 def _url(scheme: str, host: str, port: Optional[int]) -> str:

@@ -16,7 +16,7 @@ from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..common.member_lists import Member, host_of, hosts_in, ports_in
-from ..common.tls_config import tls_of
+from ..common.tls_config import load_tls
 from .connection import ConnectionRefused, GrpcOnly, NoAnswer
 from .gateway import UNAVAILABLE, Access, Gateway, Refused
 from .layout import HttpPort, host_name_of
@@ -52,7 +52,7 @@ class EtcdMembers:
         self._config = config
         # A YAML block and ansible-vault both end a value with a newline.
         password = config["password"] and config["password"].rstrip("\r\n")
-        self._access = self._https = Access(tls_of(config), config["username"], password)
+        self._access = self._https = Access(load_tls(config), config["username"], password)
         self._gateways: dict[tuple[Place, int], Gateway] = {}
         self._hinted_ports: dict[Place, int] = {}
 
@@ -132,7 +132,7 @@ class EtcdMembers:
         """Return the gateway for one port of a place. Places share none, because they are read concurrently."""
         if (place, port) not in self._gateways:
             if place.is_https and not self._https.tls:
-                self._https = replace(self._access, tls=tls_of({"tls": {}}))
+                self._https = replace(self._access, tls=load_tls({"tls": {}}))
             access = self._https if place.is_https else self._access
             self._gateways[place, port] = Gateway(place.host, port, access, place.names)
         return self._gateways[place, port]

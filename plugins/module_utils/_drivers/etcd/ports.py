@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping, Sequence
 
-from ..._model.addresses import canonical, same_text, usable
+from ..._model.addresses import canonical, normalize_host, usable
 from ..._model.endpoints import HTTP, Endpoint, parse_endpoint
 from ..._model.errors import OptionError
 from ..._model.names import why_not_a_host
@@ -57,7 +57,7 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
             if node.peer_port and not ports & {None, node.peer_port}:
                 raise OptionError(option, "has different ports in peer_address and peer_port: keep one")
         port = client_port_of(node, config)
-        first = seen.setdefault((same_text(host_of(node)), port), node)
+        first = seen.setdefault((normalize_host(host_of(node)), port), node)
         if first is not node and (first.known_port or node.known_port):
             overrides = config["client_port"] and first.port != node.port
             remedy = "remove driver_config.client_port" if overrides else "list each member once"

@@ -45,10 +45,10 @@ def annotated(table: MemberTable, snapshot: Snapshot, layout: Layout, nodes: Map
             _with_advice(entry, member, snapshot, layout, nodes.get(entry.name))
             for entry, member in zip(table.entries, members)
         ),
-        doubt=_doubt(table, snapshot),
-        strangers={
+        blocker=_doubt(table, snapshot),
+        foreign_nodes={
             name: _foreign_advice(report, snapshot.main, table.by_name.get(name))
-            for name, report in snapshot.strangers.items()
+            for name, report in snapshot.foreign_nodes.items()
         },
         barred=dict(_without_peer_url([nodes[name] for name in sorted(table.missing)], layout)),
         note="; ".join(filter(None, notes)),
@@ -63,14 +63,14 @@ def _with_advice(entry: Entry, member: Member, snapshot: Snapshot, layout: Layou
         entry = entry._replace(to_remove=f"If it is gone for good, add {member.id} to driver_config.lost, or {command}")
     if entry.state == DEAD:
         todo = f"The other members have lost member {member.id} too: start it again. {_if_wiped(member.id)}"
-        return entry._replace(todo=todo)
+        return entry._replace(start_instructions=todo)
     if entry.state == UNSTARTED and member.peers:
         options = layout.start_options(member, snapshot.main.members, entry.name, node)
         todo = start_advice(member, options)
         given = {one.host for one in peer_addresses_of(node, layout.config)} if node else set()
         if given - set(member.hosts):
             todo += f". To add it again with its configured peer address, add {member.id} to driver_config.lost"
-        return entry._replace(todo=todo, start=tuple(options.items()))
+        return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
         move = layout.move(node, member) if node else Move()
         is_updated = move.is_certain and snapshot.responding[member.id].proven and layout.config["update_peer_urls"]
@@ -132,7 +132,7 @@ def _doubt(table: MemberTable, snapshot: Snapshot) -> str:
             f"the data of {damaged} differs from the other members' data (CORRUPT). No member is added or removed "
             "until it is repaired and you have run: etcdctl alarm disarm"
         )
-    return table.doubt
+    return table.blocker
 
 
 def _unsupported_version(snapshot: Snapshot) -> str:

@@ -15,7 +15,7 @@ from ..._model.nodes import Node
 from ..._model.observation import View
 from ..._model.plan import PRUNE, Action
 from ..base import Report, report_problems
-from ..common.atomic import finished
+from ..common.atomic import run_with_final_step
 from ..common.polling import until, until_stable
 from .commands import Template
 from .members import POLL, ExecMembers
@@ -56,7 +56,7 @@ class ExecConnector:
             unlinked, views = await _await_effect(self._members, worked, _CONNECT_TIMEOUT)
             report_problems({**problems, **{action: _connect_problem(action, views) for action in unlinked}}, report)
 
-        await finished(run_commands, verify)
+        await run_with_final_step(run_commands, verify)
 
 
 def _connect_problem(action: Action, views: Mapping[str, View]) -> str:
@@ -136,7 +136,7 @@ class ExecPruner:
             found = {action: _prune_problem(action, problems.get(action), views, gone) for action in started}
             report_problems(found, report)
 
-        await finished(run_commands, verify)
+        await run_with_final_step(run_commands, verify)
 
     async def _watch_removal(self, gone: frozenset[str], observers: set[str]) -> Mapping[str, View]:
         """Poll the observers until none has listed a node of ``gone`` for a short time, and return the last views.

@@ -14,7 +14,7 @@ from ..._model.plan import PRUNE, Stage
 from ..._rules.links.pairwise import Pairwise
 from ..._rules.links.transitive import Transitive
 from ..base import Driver, Phase, Report
-from ..common.polling import settled
+from ..common.polling import observe_until_settled
 from .changes import ExecConnector, ExecPruner
 from .commands import OBSERVER_AND_NODE, parse_template
 from .members import COMMAND, OUTPUT, POLL, ExecMembers
@@ -30,7 +30,7 @@ OPTIONS = DriverOptions(
         "transitive": Option("bool", False),
         "unsettled_path": Option(),
     },
-    takes=CALLS,
+    supported=CALLS,
 )
 
 
@@ -63,7 +63,7 @@ class ExecDriver(Driver):
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
         """Keep observing while a member that responded before is unreachable: one failed command must not decide."""
-        return await settled(
+        return await observe_until_settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
             lambda seen: done(seen) and not self._members.has_lost(seen),
             POLL,

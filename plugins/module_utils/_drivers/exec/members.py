@@ -18,8 +18,8 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable, View
 from ..._model.options import Topology
 from ..._model.plan import Action
-from ..base import NOT_ASKED, most_undesired
-from ..common.atomic import atomic, side_by_side
+from ..base import NOT_QUERIED, max_undesired_queries
+from ..common.atomic import atomic, run_concurrently
 from . import process
 from .commands import OBSERVER, Template, parse_template
 from .output import ListedNames, parser_for
@@ -65,7 +65,7 @@ class ExecMembers:
         self._addresses.update((node.name, node.address) for node in desired)
         self._ports.update((node.name, str(node.port)) for node in desired if node.port)
         names = frozenset(node.name for node in desired)
-        limit = most_undesired(len(desired))
+        limit = max_undesired_queries(len(desired))
         listings = await self._listings(names)
         if lists_only_foreign_names(listings, names) and not await self._is_listed(
             names, _listed_names(listings)[:limit]
@@ -75,7 +75,7 @@ class ExecMembers:
             listings = {}
         listings = self._exclude_renamed(listings, names)
         undesired = [name for name in _listed_names(listings) if name not in names and in_scope(name)]
-        self._unreachable.update((name, NOT_ASKED) for name in undesired[limit:])
+        self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
         listings.update(await self._listings(undesired[:limit]))
         self._observed = frozenset(listings)
         relevant = names.union(undesired)
@@ -142,7 +142,7 @@ class ExecMembers:
             async with slots:
                 return await start()
 
-        return await side_by_side(partial(one, start) for start in starts)
+        return await run_concurrently(partial(one, start) for start in starts)
 
     async def _is_listed(self, names: frozenset[str], observers: Iterable[str]) -> bool:
         listings = await self._listings(observers)

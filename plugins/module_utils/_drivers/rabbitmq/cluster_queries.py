@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any, Optional
 
 from ..._erldist.calls import RemoteCall
-from ..._erldist.terms import Atom, charlist, names_in
+from ..._erldist.terms import Atom, charlist, parse_node_names
 from ..._model.errors import UnreachableError
 from .generated_scripts import AT_RISK, PROBE_NODE, REPLICA_STATUS
 from .replies import ReplicaStatus, text_in
@@ -79,7 +79,7 @@ def replica_status_in(answer: Any) -> ReplicaStatus:
         raise UnreachableError("its counts of replicas are malformed")
     held = {str(node): {"queues": queues, "streams": streams} for node, queues, streams in counts}
     names = tuple(f"{text_in(host)}/{text_in(name)}" for host, name in named)
-    return ReplicaStatus(names_in(lacking, "its list of members without copies"), stuck, names, held)
+    return ReplicaStatus(parse_node_names(lacking, "its list of members without copies"), stuck, names, held)
 
 
 def _is_count(term: Any) -> bool:

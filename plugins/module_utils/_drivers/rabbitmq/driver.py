@@ -18,10 +18,10 @@ from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._rules.tables.holds_data import HoldsData
-from ..base import NOT_ASKED, most_undesired
-from ..common.beam.driver import BEAM, check_nodes, check_source
+from ..base import NOT_QUERIED, max_undesired_queries
+from ..common.beam.driver import BEAM_OPTIONS, check_nodes, check_source
 from ..common.beam.members import BeamMembers
-from ..common.beam.opener import Opener
+from ..common.beam.opener import ConnectionOpener
 from ..common.beam.table_systems import RABBITMQ
 from ..common.member_lists import Member, MemberReport
 from ..table_driver import Step, TableDriver
@@ -31,7 +31,7 @@ from .replies import RabbitView
 from .view import RabbitQuery
 
 OPTIONS = DriverOptions(
-    {**BEAM, "grow": Option("bool", default=False)},
+    {**BEAM_OPTIONS, "grow": Option("bool", default=False)},
     erlang_names=True,
     policy=("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead"),
     keeps_table=True,
@@ -49,7 +49,7 @@ class RabbitReport(MemberReport):
 
 class RabbitDriver(TableDriver[RabbitReport]):
     system = RABBITMQ.name
-    leads = False
+    needs_leader = False
 
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
@@ -61,7 +61,9 @@ class RabbitDriver(TableDriver[RabbitReport]):
             replicated="queues",
         )
         super().__init__(rules, config["timeout"])
-        self._beam = BeamMembers(config, Opener(topology), partial(RabbitQuery, config["timeout"], config["grow"]))
+        self._beam = BeamMembers(
+            config, ConnectionOpener(topology), partial(RabbitQuery, config["timeout"], config["grow"])
+        )
         self.phases = self._beam.phases
         self._observer = ClusterObserver(self._beam, topology)
         self._changes = Changes(self._beam, config["grow"], rules.may_go)
@@ -87,11 +89,11 @@ class RabbitDriver(TableDriver[RabbitReport]):
         reports, unreachable = await self.read_all(desired)
         listed = frozenset().union(*(report.ids for report in reports.values())) - names
         undesired = [Node(name) for name in sorted(listed) if in_scope(name)]
-        most = most_undesired(len(desired))
+        most = max_undesired_queries(len(desired))
         await self._prepare(undesired[:most], names)
         more_reports, more_unreachable = await self.read_all(undesired[:most])
         reports.update(more_reports)
-        unreachable.update({**more_unreachable, **{node.name: NOT_ASKED for node in undesired[most:]}})
+        unreachable.update({**more_unreachable, **{node.name: NOT_QUERIED for node in undesired[most:]}})
         self._beam.keep_only(reports.keys())
 
         views = {name: report.view for name, report in reports.items()}

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Mapping, Sequence, cast
 
 from ..._erldist.errors import HANDSHAKE, PORT, BadRpc
-from ..._io.net import DeadlinePassed, addresses_of, dial
+from ..._io.net import DeadlinePassed, dial, resolve_host
 from ..._model.errors import PortForwardError, UnreachableError
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
@@ -104,7 +104,7 @@ class ClusterObserver:
         if await self._is_there(name, why):
             # A hanging node still accepts connections, and would find itself forgotten when it resumes.
             return f"something is there: {why.reason}"
-        is_gone = why.hopeless and why.phase in (PORT, PortForwardError.phase)
+        is_gone = why.is_down and why.phase in (PORT, PortForwardError.phase)
         if self._silent_is_dead or (is_gone and why.phase == PortForwardError.phase):
             return ""
         if not is_gone:
@@ -121,7 +121,7 @@ class ClusterObserver:
         """
         if why.silent or why.phase not in self._before_it_answers:
             return True
-        if why.hopeless or why.phase != PORT:
+        if why.is_down or why.phase != PORT:
             return False
         return not self._port or await _is_up(name.partition("@")[2], self._epmd_port)
 
@@ -142,7 +142,7 @@ async def _is_up(host: str, port: int) -> bool:
     """Return True if a host accepts or refuses a connection. A host that is down does neither."""
     deadline = asyncio.get_running_loop().time() + _HOST
     try:
-        for address in await addresses_of(host, deadline, UnreachableError):
+        for address in await resolve_host(host, deadline, UnreachableError):
             (await dial(address, port, deadline)).close()
             return True
     except ConnectionRefusedError:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Any, Mapping, Optional
 
-from ..._erldist.terms import names_in
+from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
 from ..._model.member_table import TableReport
 from ..._model.observation import View
@@ -73,9 +73,11 @@ def view_in(observer: str, answer: Any) -> RabbitView:
     if not isinstance(answer, tuple) or len(answer) != 7:
         raise UnreachableError("its answer to the query for its view is malformed")
     version, store, members, running, parted, alarms, drained = answer
-    known = names_in(members, "its list of members") - {observer}
-    linked = names_in(running, "its list of running members") & known
-    partitions: Optional[frozenset[str]] = None if parted == _UNKNOWN else names_in(parted, "its list of partitions")
+    known = parse_node_names(members, "its list of members") - {observer}
+    linked = parse_node_names(running, "its list of running members") & known
+    partitions: Optional[frozenset[str]] = (
+        None if parted == _UNKNOWN else parse_node_names(parted, "its list of partitions")
+    )
     return RabbitView(
         observer=observer,
         peers=known,

@@ -21,11 +21,12 @@ Views = Mapping[str, RabbitView]
 class Departing(NamedTuple):
     """A member that is undesired or has lost its data.
 
-    ``alive``: why it may still be alive, empty if it is known to be down. ``only``: what would be lost with it.
+    ``alive``: why it may still be alive, empty if it is known to be down.
+    ``sole_replicas``: what would be lost with it.
     """
 
     alive: str
-    only: tuple[str, ...] = ()
+    sole_replicas: tuple[str, ...] = ()
 
 
 def main_of(views: Views) -> Optional[RabbitView]:
@@ -91,12 +92,12 @@ def table_of(
     return MemberTable(
         RABBITMQ.name,
         entries,
-        doubt=parted or _doubt(main, inside, len(names)),
+        blocker=parted or _doubt(main, inside, len(names)),
         missing=desired.difference(names),
-        strangers=strangers,
-        leads=False,
-        parted=bool(parted),
-        lacking=replicas.lacking.intersection(inside),  # a node that rejoins gets its replicas then
+        foreign_nodes=strangers,
+        needs_leader=False,
+        is_partitioned=bool(parted),
+        needs_replicas=replicas.lacking.intersection(inside),  # a node that rejoins gets its replicas then
         note=_note(inside.values(), replicas),
         details={name: Details(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()},
     )
@@ -110,11 +111,11 @@ def _is_inside(view: RabbitView, main: RabbitView) -> bool:
 def _entry(name: str, inside: Views, missing: Optional[Departing]) -> Entry:
     names = (name, name.partition("@")[2])
     if name in inside:
-        return Entry(name, name, RUNS, names, only=missing.only if missing else ())
+        return Entry(name, name, RUNS, names, sole_replicas=missing.sole_replicas if missing else ())
     if not missing:
         return Entry(name, name, SILENT, names, why="the source lists it")
     state = SILENT if missing.alive else DEAD
-    return Entry(name, name, state, names, why=missing.alive, only=missing.only)
+    return Entry(name, name, state, names, why=missing.alive, sole_replicas=missing.sole_replicas)
 
 
 def _note(views: Collection[RabbitView], replicas: ReplicaStatus) -> str:
@@ -140,7 +141,7 @@ def _partition(views: Iterable[RabbitView]) -> str:
 
 
 def _doubt(main: RabbitView, inside: Views, members: int) -> str:
-    """Return the ``doubt`` of :class:`MemberTable`."""
+    """Return the ``blocker`` of :class:`MemberTable`."""
     if len(inside) < quorum_of(members):
         return f"{len(inside)} of {members} members run, and most have to"
     everyone = main.peers | {main.observer}

@@ -13,7 +13,7 @@ from ..._erldist.connection import NodeConnection
 from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom
 from ..._model.errors import UnreachableError
-from ..common.beam.query import ViewQuery, returned
+from ..common.beam.query import ViewQuery, result_or_raise
 from .cluster_queries import replica_status_call, replica_status_in
 from .generated_scripts import LONE_NODE_CONTENTS, NODE_STATUS
 from .replies import NO_QUEUES, RabbitView, ReplicaStatus, view_in, with_own
@@ -39,13 +39,13 @@ class RabbitQuery(ViewQuery):
         self._first = min(desired, default="")
 
     async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> RabbitView:
-        view = view_in(connection.name, returned(answers[0]))
+        view = view_in(connection.name, result_or_raise(answers[0]))
         if view.peers and connection.name != self._first:
             return view
         if view.peers:
             return replace(view, replicas=await self._queues(connection))
         (own,) = await connection.call_all([script_call(LONE_NODE_CONTENTS, store=Atom(view.store))], self._timeout)
-        return with_own(view, returned(own))
+        return with_own(view, result_or_raise(own))
 
     async def _queues(self, connection: NodeConnection) -> ReplicaStatus:
         """On RabbitMQ 4.0 a member does not answer this while another one is frozen, and is well all the same."""

@@ -10,12 +10,12 @@ from __future__ import annotations
 
 from typing import Iterator, Mapping, Optional, Sequence
 
-from ..._model.graph import cover, missing_links
+from ..._model.graph import missing_links, vertex_cover
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
-from ..._model.policy import REJOINED_LATELY, minutes
+from ..._model.policy import REJOIN_WINDOW, minutes
 from ..._model.reasons import Reason
-from ..base import Obstacle, busy, refused
+from ..base import Obstacle, busy_message, refused
 from .transitive import MeshIsland, Transitive, merges
 
 
@@ -26,7 +26,7 @@ class Exclusive(Transitive):
 
     def _island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
         missing = missing_links(views, part)
-        rejoining = cover(missing)
+        rejoining = vertex_cover(missing)
         sound = tuple(name for name in part if name not in rejoining)
         return MeshIsland(part, sound, sorted(missing), rejoining)
 
@@ -59,14 +59,14 @@ def _why_no_rejoin(island: MeshIsland, views: Mapping[str, View]) -> Optional[st
     """Return why the island's members must not be made to leave and rejoin now, or None."""
     busy_members = [name for name in island.names if views[name].busy]
     if busy_members:
-        return busy(views[busy_members[0]])
+        return busy_message(views[busy_members[0]])
     if len(island.rejoining) * 2 > len(island.names):
         lacking = f"{len(island.rejoining)} of the {len(island.names)} members of the node's island lack links"
         return f"{lacking}, too many to rejoin safely. If this persists, check the network between the members"
     recently_rejoined = [name for name in island.lacking if views[name].rejoined]
     if recently_rejoined:
         return (
-            f"{min(recently_rejoined)} left and rejoined within the last {minutes(REJOINED_LATELY)}, and links are "
+            f"{min(recently_rejoined)} left and rejoined within the last {minutes(REJOIN_WINDOW)}, and links are "
             "missing again, so some members probably reject each other. Check that cookies or keys match on all "
             "members. The next attempt follows when that period is over"
         )

@@ -13,12 +13,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Iterator, Optional, Sequence
 
-from ..._model.graph import cover, islands, missing_links
+from ..._model.graph import islands, missing_links, vertex_cover
 from ..._model.nodes import TERMINATING, Discovery
-from ..._model.observation import DISAGREE, Observation
+from ..._model.observation import DISAGREEMENT_TEXT, Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Reason
-from ..base import Obstacle, Rules, last_copy, refused
+from ..base import Obstacle, Rules, last_replica_obstacle, refused
 
 Part = Sequence[str]
 
@@ -40,7 +40,7 @@ class JoinsAlone(Rules):
     ) -> Iterator[Action]:
         yield from _JoinPlanner(discovery, observation, wanted, staying).actions()
 
-    def nobody_leaves(self, observation: Observation) -> Optional[Obstacle]:
+    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
         if not observation.disagreement:
             return None
         return Obstacle(
@@ -61,10 +61,12 @@ class JoinsAlone(Rules):
 
     def _data_loss(self, name: str, going: frozenset[str], observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if removing this member together with ``going`` would lose data."""
-        rare = frozenset().union(*(view.rare for view in observation.views.values()))
+        rare = frozenset().union(*(view.partly_replicated for view in observation.views.values()))
         staying = observation.alive - going - {name}
         kept = {data for owner, data in rare if owner in staying}
-        return last_copy(sorted(data for owner, data in rare if owner == name and data not in kept), self.accept_loss)
+        return last_replica_obstacle(
+            sorted(data for owner, data in rare if owner == name and data not in kept), self.accept_loss
+        )
 
 
 class _JoinPlanner:
@@ -73,7 +75,7 @@ class _JoinPlanner:
     ) -> None:
         self._discovery = discovery
         self._views = observation.views
-        self._parted, self._disagreement = observation.parted, observation.disagreement
+        self._parted, self._disagreement = observation.disagreeing, observation.disagreement
         self._wanted = wanted
         self._staying = staying
         parts = self._parts = islands(self._views, staying)
@@ -102,7 +104,9 @@ class _JoinPlanner:
             for node in filter(self._may_join, part):
                 if node in self._parted:
                     yield refused(
-                        node, Reason.PARTITIONED, f"this node and {self._parted[node]} {DISAGREE}{_PARTITION_ADVICE}"
+                        node,
+                        Reason.PARTITIONED,
+                        f"this node and {self._parted[node]} {DISAGREEMENT_TEXT}{_PARTITION_ADVICE}",
                     )
                 elif is_elsewhere:
                     yield refused(
@@ -127,7 +131,7 @@ class _JoinPlanner:
 
     def _refuse_missing_links(self, main: Part) -> Iterator[Action]:
         missing = missing_links(self._views, [node for node in main if self._may_join(node)])
-        for node in cover(missing):
+        for node in vertex_cover(missing):
             yield refused(
                 node,
                 Reason.UNSTEADY,

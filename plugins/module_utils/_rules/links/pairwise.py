@@ -15,7 +15,7 @@ from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
 from ..base import Rules, refused
 
-NOBODY_ANSWERS = "no reachable member is available to connect the node. This clears when a member responds"
+NO_MEMBER_REACHABLE = "no reachable member is available to connect the node. This clears when a member responds"
 
 _NODE = Action._fields.index("node")
 
@@ -29,9 +29,9 @@ class Pairwise(Rules):
         yield from pairs(answering, observation.views)
         for node in sorted(wanted - frozenset(observation.views)):
             if not answering:
-                yield refused(node, Reason.NO_ANSWER, NOBODY_ANSWERS)
+                yield refused(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
             observers = [name for name in answering if node not in observation.views[name].linked]
-            yield from reach_out(node, observers, observation)
+            yield from connect_unreachable(node, observers, observation)
 
     def _completed(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the views unchanged, because these members do not complete the mesh by themselves."""
@@ -52,7 +52,7 @@ def pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Actio
             yield from _missing_all([peer for peer in callees if peer in lacking] + sorted(others), name, view)
 
 
-def reach_out(node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
+def connect_unreachable(node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
     """Yield the connects for a node that the controller cannot reach, since a member may still reach it.
 
     A node that accepted the connection but never responded is refused instead.

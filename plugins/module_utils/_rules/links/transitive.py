@@ -13,7 +13,7 @@ from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
 from ..base import Rules, refused
-from .pairwise import NOBODY_ANSWERS, pairs, reach_out
+from .pairwise import NO_MEMBER_REACHABLE, connect_unreachable, pairs
 
 
 class Transitive(Rules):
@@ -58,12 +58,12 @@ class Transitive(Rules):
         if len(lacking) < len(answering):
             yield from self._listed_by_some(node, lacking, observation)
             return
-        yield from reach_out(node, [hub] if hub else [], observation)
+        yield from connect_unreachable(node, [hub] if hub else [], observation)
         if not hub:
-            yield refused(node, Reason.NO_ANSWER, NOBODY_ANSWERS)
+            yield refused(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
 
     def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
-        yield from reach_out(node, lacking, observation)
+        yield from connect_unreachable(node, lacking, observation)
 
 
 class MeshIsland(NamedTuple):

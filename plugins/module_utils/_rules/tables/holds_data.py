@@ -17,7 +17,7 @@ from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
-from ..base import Obstacle, last_copy, may_be_lost, refused
+from ..base import Obstacle, last_replica_obstacle, may_be_lost, refused
 from ..links.joins_alone import JoinsAlone
 from .voting import Table, asked
 
@@ -41,7 +41,7 @@ class HoldsData(Table):
             obstacle = None
             if action.kind == CONNECT:
                 obstacle = (
-                    self.nobody_leaves(observation)
+                    self.removal_blocker(observation)
                     or self._is_last(action.node, observation)
                     or _obstacle(action.node, discovery, observation)
                 )
@@ -52,8 +52,8 @@ class HoldsData(Table):
         """Members that lack copies of what others have are joined once more, which gives them these."""
         table = observation.member_table
         detail = f"it has no copy of some {self.replicated}"
-        for name in sorted(table.lacking & wanted) if table else ():
-            obstacle = self.nobody_leaves(observation)
+        for name in sorted(table.needs_replicas & wanted) if table else ():
+            obstacle = self.removal_blocker(observation)
             if obstacle:
                 yield refused(name, *obstacle)
             else:
@@ -62,7 +62,7 @@ class HoldsData(Table):
     def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb != CONNECT:
             return Operation.FORGET
-        return Operation.ADD_REPLICA if table and node in table.lacking else Operation.JOIN
+        return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
 
     def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
         return self._is_last(name, observation) or super().is_unsteady(name, observation)
@@ -70,7 +70,7 @@ class HoldsData(Table):
     def _is_last(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Why the cluster would lose something with this member."""
         entry = observation.member_table.by_name.get(name) if observation.member_table else None
-        return last_copy(entry.only, self.accept_loss) if entry else None
+        return last_replica_obstacle(entry.sole_replicas, self.accept_loss) if entry else None
 
     def may_go(self, copy: str) -> bool:
         """Whether the policy accepts the loss of something that only one member has."""
@@ -82,10 +82,10 @@ class HoldsData(Table):
         if action.kind != CONNECT:
             return super()._held_back(action, observation)
         view, table = observation.views.get(action.node), observation.member_table
-        lacks_copies = table and action.node in table.lacking
+        lacks_copies = table and action.node in table.needs_replicas
         if not view or view.holds or (view.peers and not lacks_copies):
             return Obstacle(Reason.CHANGING, "by now it gives no answer, has data, or is in a cluster")
-        return self.nobody_leaves(observation)
+        return self.removal_blocker(observation)
 
 
 def _obstacle(node: str, discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
@@ -93,8 +93,8 @@ def _obstacle(node: str, discovery: Discovery, observation: Observation) -> Opti
     table = observation.member_table
     if not table:
         return None
-    if node in table.strangers:
-        return Obstacle(Reason.OTHER_VERSION, table.strangers[node])
+    if node in table.foreign_nodes:
+        return Obstacle(Reason.OTHER_VERSION, table.foreign_nodes[node])
     if len(table.entries) > 1:
         return None
     unseen = [one.name for one in discovery.nodes if one.name not in observation.views]

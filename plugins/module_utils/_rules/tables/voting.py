@@ -41,7 +41,7 @@ class Table(Rules):
         A later request has been committed, so only an unresponsive member could still forward the change.
         """
         table = observation.member_table
-        if not table or table.doubt:
+        if not table or table.blocker:
             return False
         entry = next((one for one in table.entries if asked in (one.id, one.name)), None)
         return not entry or entry.state in _NO_REQUEST_IN_FLIGHT
@@ -56,14 +56,14 @@ class Table(Rules):
         learner = next((entry.name for entry in members.values() if not entry.voter and entry.name in staying), None)
         for node in sorted(wanted):
             entry, unreachable = members.get(node), observation.unreachable.get(node)
-            if unreachable and (unreachable.answers_as or unreachable.hopeless):
+            if unreachable and (unreachable.answers_as or unreachable.is_down):
                 continue  # it is a member under another name, or no member could reach it
-            if table and node in table.strangers:
-                yield refused(node, Reason.OTHER_CLUSTER, table.strangers[node])
+            if table and node in table.foreign_nodes:
+                yield refused(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
             elif table and node in table.barred:
                 yield refused(node, *table.barred[node])
             elif entry and entry.state == UNSTARTED:
-                yield refused(node, Reason.AWAITING_START, entry.todo)
+                yield refused(node, Reason.AWAITING_START, entry.start_instructions)
             elif entry and (entry.voter or entry.state != RUNS or entry.peer_problem):
                 continue
             elif obstacle:
@@ -80,7 +80,7 @@ class Table(Rules):
     ) -> Iterator[Action]:
         """Yield an update of the peer URL, or a refusal, for each member that its peers cannot reach."""
         table = observation.member_table
-        obstacle = self.nobody_leaves(observation)
+        obstacle = self.removal_blocker(observation)
         for entry in table.entries if table else ():
             if not entry.peer_problem or entry.name not in staying:
                 continue
@@ -92,16 +92,16 @@ class Table(Rules):
                 detail = f"its peer URL becomes {','.join(entry.new_peers)}"
                 yield Action(CONNECT, entry.name, Reason.PEER_URL, asked(table, entry.name), detail=detail)
 
-    def nobody_leaves(self, observation: Observation) -> Optional[Obstacle]:
+    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
         if not table:
             return Obstacle(Reason.NO_QUORUM, "no member returned a member list")
-        if table.doubt:
-            return Obstacle(Reason.PARTITIONED if table.parted else Reason.NO_QUORUM, table.doubt)
+        if table.blocker:
+            return Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
         for entry in table.voters:
             if entry.state == UNSTARTED:
                 problem = f"voting member {entry.name} has never started, which blocks all other changes"
-                return Obstacle(Reason.UNSTARTED, _with_remedy(f"{problem}: {entry.todo}", entry))
+                return Obstacle(Reason.UNSTARTED, _with_remedy(f"{problem}: {entry.start_instructions}", entry))
         return None
 
     def _addition_obstacle(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
@@ -109,7 +109,7 @@ class Table(Rules):
 
         :param staying: the members that are not removed first.
         """
-        obstacle, table = self.nobody_leaves(observation), observation.member_table
+        obstacle, table = self.removal_blocker(observation), observation.member_table
         for entry in table.voters if table and not obstacle else ():
             if entry.name in staying and (entry.state != RUNS or entry.peer_problem):
                 return Obstacle(Reason.CHANGING, _waits_for_voter(entry))
@@ -120,7 +120,7 @@ class Table(Rules):
         entry = _entry(name, observation)
         if not entry:
             return None
-        if entry.state == UNSTARTED and not (entry.ours and not entry.voter):
+        if entry.state == UNSTARTED and not (entry.added_by_run and not entry.voter):
             detail = f"another tool or an operator added it (id {entry.id}) and may be about to start it"
             return Obstacle(Reason.UNSTARTED, _with_remedy(detail, entry))
         if entry.may_be:
@@ -199,14 +199,14 @@ class Table(Rules):
 
     def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         if action.operation == Operation.UPDATE_PEER_URL:
-            return self.nobody_leaves(observation)
+            return self.removal_blocker(observation)
         if action.kind == CONNECT:
             return self._addition_obstacle(observation, observation.members)
         entry = _entry(action.node, observation)
         # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:
             return Obstacle(Reason.PRUNE_LIVE, "it is responding again")
-        return self.nobody_leaves(observation) or self.is_unsteady(action.node, observation)
+        return self.removal_blocker(observation) or self.is_unsteady(action.node, observation)
 
 
 def _entry(name: str, observation: Observation) -> Optional[Entry]:

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, 
 
 from ..._io.threads import in_a_thread
 from ..._model.errors import OptionError
-from ..._model.nodes import Answered, Discovery, Node
+from ..._model.nodes import Discovery, Node, SourceAnswer
 from ..._model.options import Option, port, seconds
 from .nameservers import Nameserver, NameserverError, exchange, nameservers_of, require_dnspython
 
@@ -98,7 +98,10 @@ class Failure(NamedTuple):
 
 
 class Received(NamedTuple):
-    """A DNS answer with its server and arrival time (``time.monotonic``). For ``from_source`` see :class:`Answered`."""
+    """A DNS answer with its server and arrival time (``time.monotonic``).
+
+    For ``from_source``, see :class:`SourceAnswer`.
+    """
 
     answer: RecordsAnswer
     server: Nameserver
@@ -145,7 +148,7 @@ class QueryResult:
             return ()
         return received.answer.records
 
-    def _answered(self) -> tuple[Answered, ...]:
+    def _answered(self) -> tuple[SourceAnswer, ...]:
         """List the answers that a DNS cache may repeat, with their TTLs.
 
         An empty answer is included only if all answers are empty: caches remember for hours that a name with A records
@@ -155,7 +158,7 @@ class QueryResult:
         holds_records = any(found.answer.records for found in self.received.values())
         what = "" if holds_records else ", no records"
         return tuple(
-            Answered(
+            SourceAnswer(
                 f"{self.name} {rdtype}{what}",
                 str(found.server),
                 found.at,

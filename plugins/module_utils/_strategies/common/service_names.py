@@ -13,13 +13,13 @@ from __future__ import annotations
 import ipaddress
 from typing import Optional
 
-from ..._model.addresses import same_text
+from ..._model.addresses import normalize_host
 from .resolver import QueryResult
 
 
 def service_of(query: str) -> Optional[str]:
     """Extract the Service name from ``[_<port>._<protocol>.]<service>.<namespace>.svc.<zone>``, or return None."""
-    labels = same_text(query).split(".")
+    labels = normalize_host(query).split(".")
     while labels and labels[0].startswith("_"):
         del labels[0]
     return ".".join(labels) if len(labels) > 3 and labels[2] == "svc" else None
@@ -36,7 +36,7 @@ def cluster_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]
         return None
     for rdtype, (address,) in found.items():
         names = result.query_optional(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
-        if any(same_text(name) == service for name in names):
+        if any(normalize_host(name) == service for name in names):
             return str(address)
     return None
 

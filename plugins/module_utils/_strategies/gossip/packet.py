@@ -16,7 +16,7 @@ from typing import Callable, Optional
 
 from ..._erldist.decoder import decode
 from ..._erldist.terms import Atom, TermError
-from ..._io.secrets import spellings_of
+from ..._io.secrets import secret_variants
 from ..._model.errors import MissingLibraryError, OptionError
 from ..._model.names import check_node_name
 
@@ -58,7 +58,7 @@ def reader(secret: Optional[str]) -> NodeOf:
     if secret is None:
         return node_of_plain
     try:
-        keys = [hashlib.sha256(text.encode()).digest() for text in spellings_of(secret)]
+        keys = [hashlib.sha256(text.encode()).digest() for text in secret_variants(secret)]
     except UnicodeEncodeError:
         raise OptionError("config.secret", "cannot be encoded in UTF-8") from None
     ciphers = [_aes_256_cbc(key) for key in keys]

@@ -84,10 +84,10 @@ OPTIONS = StrategyOptions(
         "node_basename",
         "node_basename_label",
     ),
-    together=_check_combination,
+    check_combination=_check_combination,
     watchable=True,
-    has_witness=_has_cross_check,
-    asks_kubernetes=True,
+    has_cross_check=_has_cross_check,
+    uses_kubernetes_api=True,
 )
 
 

@@ -18,14 +18,14 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
     OptionError,
     RoundError,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request, run
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.debug_log import log
 
 SECRET = "a-secret-nobody-may-see"
 SPEC = {"topology": {"type": "str", "default": "default"}, "secret": {"type": "str", "no_log": True}}
 
-Work = Callable[[Request], Returned]
+Work = Callable[[Request], ModuleResult]
 
 
 def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> tuple[dict[str, Any], str]:
@@ -40,14 +40,14 @@ def outcome(capsys: pytest.CaptureFixture[str], work: Work, **options: Any) -> t
 
 
 def raising(error: BaseException) -> Work:
-    def work(request: Request) -> Returned:
+    def work(request: Request) -> ModuleResult:
         raise error
 
     return work
 
 
 def test_result_and_masked_warnings_are_returned(capsys: pytest.CaptureFixture[str]) -> None:
-    result, text = outcome(capsys, lambda request: Returned({"changed": True}, [f"odd: {SECRET}"]))
+    result, text = outcome(capsys, lambda request: ModuleResult({"changed": True}, [f"odd: {SECRET}"]))
     assert result["changed"] is True
     assert "odd: " in text
     assert SECRET not in text
@@ -85,7 +85,7 @@ def test_failed_round_returns_its_partial_result_and_warnings(capsys: pytest.Cap
 
 
 def test_argument_errors_name_the_topology(capsys: pytest.CaptureFixture[str]) -> None:
-    result, text = outcome(capsys, lambda request: Returned({}), secrt=1)
+    result, text = outcome(capsys, lambda request: ModuleResult({}), secrt=1)
     assert result["msg"].startswith("topology 'chat': Unsupported parameters")
     assert result["msg"].endswith("; did you mean secret?")
     assert SECRET not in text
@@ -98,9 +98,9 @@ def test_secret_in_the_topology_name_is_masked(capsys: pytest.CaptureFixture[str
 
 
 def test_ctrl_c_gives_a_clean_error(capsys: pytest.CaptureFixture[str]) -> None:
-    def work(request: Request) -> Returned:
+    def work(request: Request) -> ModuleResult:
         signal.raise_signal(signal.SIGINT)
-        return Returned({})
+        return ModuleResult({})
 
     # The test process may ignore SIGINT, as it does when a shell starts it in the background.
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -112,7 +112,7 @@ def test_ctrl_c_gives_a_clean_error(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_debug_log_of_a_failed_module_is_masked(capsys: pytest.CaptureFixture[str]) -> None:
-    def work(request: Request) -> Returned:
+    def work(request: Request) -> ModuleResult:
         log.debug("rejected %s", SECRET)
         raise OptionError("config.query", "is empty")
 

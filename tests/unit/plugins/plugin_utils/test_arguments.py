@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of, short_secrets
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import can_stand_in_for, result_of
@@ -27,7 +27,7 @@ def result(work: Any) -> dict[str, Any]:
 
 
 def test_secrets_are_masked_in_text_but_not_in_other_values() -> None:
-    found = result(lambda request: Returned({"changed": True, "gone": None, "text": f"not {SECRET}", "count": 3}))
+    found = result(lambda request: ModuleResult({"changed": True, "gone": None, "text": f"not {SECRET}", "count": 3}))
     assert found == {"changed": True, "gone": None, "text": "not ********", "count": 3}
 
 
@@ -59,7 +59,7 @@ def test_unserializable_argument_is_reported_without_its_value(config: Any, expe
 
 
 def test_failed_run_keeps_its_result_and_masked_warnings() -> None:
-    def work(request: Request) -> Returned:
+    def work(request: Request) -> ModuleResult:
         raise RoundError(f"nobody answered {SECRET}", {"changed": False}, [f"is it {SECRET}?"])
 
     assert result(work) == {

@@ -10,7 +10,7 @@ import os
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import EventTailer, shown
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import EventTailer, format_event
 
 from tests.harness.waiting import wait_until
 
@@ -29,17 +29,20 @@ def line(**changes):
 
 
 def test_event_is_formatted_as_one_line() -> None:
-    assert shown(line()) == "chat 14:03:07 joined app@10.0.0.3: the node is now in the largest island"
-    assert shown(line(event="recovered", node=None)) == "chat 14:03:07 recovered: the node is now in the largest island"
+    assert format_event(line()) == "chat 14:03:07 joined app@10.0.0.3: the node is now in the largest island"
+    assert (
+        format_event(line(event="recovered", node=None))
+        == "chat 14:03:07 recovered: the node is now in the largest island"
+    )
 
 
 def test_control_characters_in_an_event_are_replaced() -> None:
-    assert shown(line(reason="\x1b[2J\rgone\n\u202e")) == "chat 14:03:07 joined app@10.0.0.3: ?[2J?gone??"
+    assert format_event(line(reason="\x1b[2J\rgone\n\u202e")) == "chat 14:03:07 joined app@10.0.0.3: ?[2J?gone??"
 
 
 @pytest.mark.parametrize("other", [b"", b"{", b"[]", b"{}", line(time=7), line(event=None)[:-3], b"[" * 100_000])
 def test_line_that_is_not_an_event_is_skipped(other) -> None:
-    assert shown(other) is None
+    assert format_event(other) is None
 
 
 def test_appended_events_are_shown_once_and_only_when_complete(tmp_path: Path) -> None:
@@ -53,7 +56,7 @@ def test_appended_events_are_shown_once_and_only_when_complete(tmp_path: Path) -
         appended.write(line(node="half")[:40])
         appended.flush()
         assert appended.tell() > 1 << 20
-    assert lines == [shown(line(node=str(number), reason=reason)) for number in range(50)]
+    assert lines == [format_event(line(node=str(number), reason=reason)) for number in range(50)]
 
 
 @pytest.mark.parametrize("rotate", ["away", "in place"])
@@ -64,7 +67,7 @@ def test_rotated_file_is_followed(tmp_path: Path, rotate) -> None:
     def append(*nodes) -> None:
         with file.open("ab") as appended:
             appended.write(b"".join(line(node=node) + b"\n" for node in nodes))
-        wait_until(lambda: lines[-1:] == [shown(line(node=nodes[-1]))], 30, f"{nodes} after {lines}")
+        wait_until(lambda: lines[-1:] == [format_event(line(node=nodes[-1]))], 30, f"{nodes} after {lines}")
 
     with EventTailer(file, lines.append):
         append("1", "2", "3")
@@ -74,7 +77,7 @@ def test_rotated_file_is_followed(tmp_path: Path, rotate) -> None:
             os.truncate(file, 0)
         append("4")
         append("5")
-    assert lines == [shown(line(node=number)) for number in "12345"]
+    assert lines == [format_event(line(node=number)) for number in "12345"]
 
 
 @pytest.mark.timeout(60)

@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Retries
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Backoff
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_supervisor
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of
@@ -40,7 +40,7 @@ class _Clock:
 def clock(monkeypatch: pytest.MonkeyPatch) -> _Clock:
     virtual = _Clock()
     monkeypatch.setattr(loop_supervisor, "time", virtual)
-    monkeypatch.setattr(Retries, "pause", lambda *_arguments: 1.0)
+    monkeypatch.setattr(Backoff, "pause", lambda *_arguments: 1.0)
     return virtual
 
 
@@ -50,12 +50,12 @@ def _request(events: Path, **options: Any) -> Request:
 
 
 def _failing(results: Iterator[dict[str, Any]], seen: list[Any]) -> Command:
-    def run(request: Request) -> Returned:
+    def run(request: Request) -> ModuleResult:
         seen.append(request.params)
         result = dict(next(results))
         if "msg" in result:
             raise FailedWithResult(result.pop("msg"), result, [])
-        return Returned(result)
+        return ModuleResult(result)
 
     return Command(COMMAND.spec, run)
 

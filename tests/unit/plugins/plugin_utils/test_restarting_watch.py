@@ -24,7 +24,7 @@ Begin = Callable[[int, Callable[[], None]], Awaitable[None]]
 
 def _messages_until(monkeypatch: pytest.MonkeyPatch, times: int, begin: Begin) -> list[str]:
     """Return the messages until the watch has started ``times`` times. ``begin`` is the fake watch."""
-    monkeypatch.setattr(pace, "SPACING", 0.01)
+    monkeypatch.setattr(pace, "MIN_ROUND_GAP", 0.01)
     messages: list[str] = []
     begun = 0
     enough = asyncio.Event()

@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import Returned
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import signals as interruption
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import runner
@@ -26,10 +26,10 @@ from tests.harness.waiting import wait_until
 
 
 def test_queued_run_does_not_start_after_an_interruption(monkeypatch: pytest.MonkeyPatch) -> None:
-    def run(_request: Request) -> Returned:
+    def run(_request: Request) -> ModuleResult:
         os.kill(os.getpid(), signal.SIGTERM)
         wait_until(lambda: interruption._thread_runs.is_cancelled, 20, "the main thread to handle the signal")
-        return Returned({"verdict": "whole"})
+        return ModuleResult({"verdict": "whole"})
 
     monkeypatch.setattr(runner, "_MAX_THREADS", 1)
     requests = {name: Request({"topology": name}, False, set()) for name in ("first", "second")}
@@ -56,15 +56,15 @@ def test_two_simultaneous_signals_count_as_one() -> None:
         with interruption.interruptible(task):
             await task
 
-    def run(request: Request) -> Returned:
+    def run(request: Request) -> ModuleResult:
         if request.params["topology"] == "chat":
             asyncio.run(main())
-            return Returned({"verdict": "whole"})
+            return ModuleResult({"verdict": "whole"})
         begun.wait(20)
         for number in (signal.SIGINT, signal.SIGTERM):
             os.kill(os.getpid(), number)
             wait_until(lambda: bool(seen), 20, "the run to be cancelled")
-        return Returned({})
+        return ModuleResult({})
 
     requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "killer")}
     runner.run_in_threads(Command({}, run), requests, lambda _name, _result: None)
@@ -87,16 +87,18 @@ def test_run_without_a_thread_waits_for_the_others(monkeypatch: pytest.MonkeyPat
     _threads_at_most(1, monkeypatch)
     results: dict[str, Any] = {}
     requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "shop", "web")}
-    runner.run_in_threads(Command({}, lambda _request: Returned({"verdict": "whole"})), requests, results.__setitem__)
+    runner.run_in_threads(
+        Command({}, lambda _request: ModuleResult({"verdict": "whole"})), requests, results.__setitem__
+    )
     assert results == dict.fromkeys(requests, {"verdict": "whole"})
 
 
 def test_loop_that_cannot_get_a_thread_fails_at_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     events = tmp_path / "events"
 
-    def run(_request: Request) -> Returned:
+    def run(_request: Request) -> ModuleResult:
         wait_until(events.exists, 20, "the other loop's failure to be reported")
-        return Returned({"verdict": "whole"})
+        return ModuleResult({"verdict": "whole"})
 
     monkeypatch.setattr(runner, "_shared_watches", lambda _is_needed: nullcontext())
     _threads_at_most(1, monkeypatch)

@@ -14,7 +14,7 @@ from ...._model.errors import OptionError
 _MAX_BYTES = 4096
 
 
-def cookie_of(driver_config: Mapping[str, Any]) -> str:
+def load_cookie(driver_config: Mapping[str, Any]) -> str:
     """Return the Erlang cookie from ``cookie``, ``cookie_file`` or the current user's default cookie file.
 
     The defaults are ``~/.erlang.cookie`` and, since OTP 25, ``$XDG_CONFIG_HOME/erlang/.erlang.cookie``.

@@ -13,12 +13,12 @@ from ...._model.nodes import Node
 from ...._model.observation import Observation
 from ...._model.options import Option, StrategyOptions, count, overridden_ports, port, seconds
 from ...base import Driver
-from ..polling import settled
+from ..polling import observe_until_settled
 from ..tls_config import TLS
 from .members import BeamMembers
 from .node_transports import PORT_FORWARD
 
-BEAM: Mapping[str, Option] = {
+BEAM_OPTIONS: Mapping[str, Option] = {
     "cookie": Option(no_log=True),
     "cookie_file": Option("path"),
     "epmd_port": port(4369),
@@ -36,7 +36,7 @@ def check_source(config: Mapping[str, Any], strategy: str, options: StrategyOpti
 
     :raises OptionError: ``port_forward`` is used with a strategy other than ``kubernetes``.
     """
-    if config["transport"] == PORT_FORWARD and not options.asks_kubernetes:
+    if config["transport"] == PORT_FORWARD and not options.uses_kubernetes_api:
         raise OptionError(
             "driver_config.transport",
             "'port_forward' needs the API server of strategy 'kubernetes', but the strategy is "
@@ -64,7 +64,9 @@ class BeamDriver(Driver):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await settled(lambda: self._observe(desired, in_scope, retry_unreachable=False), done, self._poll)
+        return await observe_until_settled(
+            lambda: self._observe(desired, in_scope, retry_unreachable=False), done, self._poll
+        )
 
     async def close(self) -> None:
         await self._members.close()

@@ -89,7 +89,7 @@ def for_each(pattern: Form, source: Form, value: Form) -> Form:
     return (Atom("lc"), 0, value, [(Atom("generate"), 0, pattern, source)])
 
 
-def evaluation(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
+def eval_call(expression: Form, bindings: Mapping[str, Any]) -> RemoteCall:
     """Build the call that evaluates a form on a member.
 
     :param bindings: the values of its variables, by name.
@@ -112,4 +112,4 @@ def script(source: str, bindings: Mapping[str, Any]) -> RemoteCall:
     answer = call("erl_eval", "expr", parsed, variable("Bindings"), none, none, atom("value"))
     # erl_eval needs the bindings sorted by name.
     bound = [(Atom(name), bindings[name]) for name in sorted(bindings)]
-    return evaluation(answer, {"Source": charlist(f"begin {source} end."), "Bindings": bound})
+    return eval_call(answer, {"Source": charlist(f"begin {source} end."), "Bindings": bound})

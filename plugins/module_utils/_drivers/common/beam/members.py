@@ -14,9 +14,9 @@ from ...._erldist.errors import HANDSHAKE, BadRpc, ConnectionLost
 from ...._model.errors import UnreachableError
 from ...._model.nodes import Node
 from ...._model.observation import Observation, Unreachable, View
-from ...base import NOT_ASKED, most_undesired
+from ...base import NOT_QUERIED, max_undesired_queries
 from ..polling import until_stable
-from .opener import Opener, phases_of
+from .opener import ConnectionOpener, phases_of
 from .query import ViewQuery
 
 _SLOT_TIMEOUT = 0.25
@@ -37,7 +37,7 @@ class BeamMembers:
     def __init__(
         self,
         config: Mapping[str, Any],
-        opener: Opener,
+        opener: ConnectionOpener,
         query_for: Callable[[frozenset[str]], ViewQuery],
     ) -> None:
         self.phases = phases_of(config)
@@ -66,8 +66,8 @@ class BeamMembers:
         views = await self.views(desired, names)
         listed = frozenset().union(*(view.peers for view in views.values())) - names
         undesired = sorted(name for name in listed if in_scope(name))
-        limit = most_undesired(len(desired))
-        self._unreachable.update((name, NOT_ASKED) for name in undesired[limit:])
+        limit = max_undesired_queries(len(desired))
+        self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
         views.update(await self.views([Node(name) for name in undesired[:limit]], names))
         relevant = names.union(undesired)
         if retry_unreachable:
@@ -159,7 +159,7 @@ class BeamMembers:
             return await self.read(node)
         except UnreachableError as error:
             self._unreachable[node.name] = Unreachable(
-                error.reason, error.silent, error.answers_as, error.hopeless, error.phase
+                error.reason, error.silent, error.answers_as, error.is_down, error.phase
             )
             return None
 

@@ -14,8 +14,8 @@ from ...._erldist.connection import NodeConnection
 from ...._erldist.errors import EpmdUnreachable, NodeUnreachable
 from ...._io.net import Address
 from ...._io.threads import to_thread
-from ...._kubernetes.pods import Pod, is_pod_name, pod_with, trace_of
-from ...._kubernetes.port_forward import NOT_READY, ApiServer, PortForward, require_library
+from ...._kubernetes.pods import Pod, find_pod_by_ip, is_pod_name, pod_clue_of
+from ...._kubernetes.port_forward import CREDENTIALS_TIMED_OUT, ApiServer, PortForward, require_websockets
 from ...._model.errors import DiscoveryError, OptionError, PortForwardError, UnreachableError
 from ...._model.nodes import ADDRESSES, Node
 from ...._model.options import Source
@@ -99,7 +99,7 @@ class PortForwardTransport(Transport):
     """Connections through the API server of strategy ``kubernetes`` into the network of the node's pod."""
 
     def __init__(self, source: Source) -> None:
-        require_library()
+        require_websockets()
         self._config = source.config
         self._server: Optional[asyncio.Task[ApiServer]] = None
         self._forwards: set[PortForward] = set()
@@ -116,7 +116,7 @@ class PortForwardTransport(Transport):
             server = await self._api_server(deadline)
             pod = await self._pod_of(node, server, deadline)
         except PortForwardError as error:
-            raise PortForwardError(f"{node.name}: {error.reason}", hopeless=error.hopeless) from None
+            raise PortForwardError(f"{node.name}: {error.reason}", is_down=error.is_down) from None
 
         async def dial(_address: Address, port: int, address_deadline: float) -> socket.socket:
             forward = await self._forward(server, pod, port, address_deadline)
@@ -128,7 +128,7 @@ class PortForwardTransport(Transport):
             connect_options = {"dial": dial, "timeout": remaining, **options}
             return await NodeConnection.open(node.name, _LOCALHOST, cookie=cookie, port=port, **connect_options)
         except PortForwardError as error:
-            raise PortForwardError(f"{node.name}: {error.reason}", hopeless=error.hopeless) from None
+            raise PortForwardError(f"{node.name}: {error.reason}", is_down=error.is_down) from None
         except UnreachableError as error:
             raise _with_forward_error(error, node.name, pod, opened, port is None) from None
 
@@ -155,7 +155,7 @@ class PortForwardTransport(Transport):
         server = self._server
         await asyncio.wait([server], timeout=deadline - asyncio.get_running_loop().time())
         if not server.done():
-            raise PortForwardError(NOT_READY)
+            raise PortForwardError(CREDENTIALS_TIMED_OUT)
         problem = server.exception()
         if isinstance(problem, PortForwardError):
             raise PortForwardError(problem.reason)
@@ -177,14 +177,14 @@ class PortForwardTransport(Transport):
 
     async def _pod_of_undesired(self, name: str, server: ApiServer, deadline: float) -> Pod:
         """Find the pod of an undesired member from its name, which is untrusted: members can list any name."""
-        trace = trace_of(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
+        trace = pod_clue_of(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
         namespaces = trace.within(server.connection.namespaces(self._config)) if trace else []
         if not trace or not namespaces:
             raise PortForwardError("discovery does not list it, and its name does not contain the address of a pod")
         if trace.pod_name:
             return Pod(namespaces[0], trace.pod_name)
         ip, remaining = str(trace.ip), deadline - asyncio.get_running_loop().time()
-        search = to_thread(lambda: pod_with(server.connection, ip, namespaces, remaining))
+        search = to_thread(lambda: find_pod_by_ip(server.connection, ip, namespaces, remaining))
         try:
             pod = await asyncio.wait_for(search, remaining)
         except asyncio.TimeoutError:
@@ -194,7 +194,7 @@ class PortForwardTransport(Transport):
         if not pod:
             raise PortForwardError(
                 f"discovery does not list it, and no pod in {_format_namespaces(namespaces)} has its address",
-                hopeless=True,
+                is_down=True,
             )
         return pod
 
@@ -215,7 +215,7 @@ def _with_forward_error(
     """Add to an error the problem that the pod's end of a port-forward reported, if any."""
     problem = next((forward.problem for forward in forwards if forward.problem), None)
     if not problem:
-        return type(error)(f"{error.reason} (port-forward to {pod})", error.silent, error.answers_as, error.hopeless)
+        return type(error)(f"{error.reason} (port-forward to {pod})", error.silent, error.answers_as, error.is_down)
     where = f"{_LOCALHOST}:{forwards[-1].port} of {pod}"
     if has_epmd and len(forwards) == 1:
         return EpmdUnreachable(f"cannot connect to epmd for {name} on {where}: {problem}")

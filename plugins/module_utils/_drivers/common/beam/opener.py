@@ -11,13 +11,13 @@ from typing import Any, Mapping, Optional, Sequence
 from ...._erldist.calls import RemoteCall
 from ...._erldist.connection import NodeConnection
 from ...._erldist.errors import COOKIE, EPMD, HANDSHAKE, PORT, CookieRejected, EpmdUnreachable
-from ...._io.secrets import may_be_misread, spellings_of
+from ...._io.secrets import may_be_altered_by_yaml, secret_variants
 from ...._model.errors import PortForwardError, UnreachableError
 from ...._model.nodes import Node
 from ...._model.options import Topology
 from ...base import Phase
-from ..tls_config import tls_of
-from .cookie import cookie_of
+from ..tls_config import load_tls
+from .cookie import load_cookie
 from .node_transports import PORT_FORWARD, PortForwardTransport, Transport
 
 _QUOTE_COOKIE_HINT = (
@@ -41,7 +41,7 @@ _NODE_PHASES = (
 )
 
 
-class Opener:
+class ConnectionOpener:
     """Opens all connections of one topology in the same way.
 
     :raises OptionError: a file with a cookie, a certificate or a key cannot be used.
@@ -50,8 +50,8 @@ class Opener:
 
     def __init__(self, topology: Topology) -> None:
         self._config = topology.driver_config
-        self._cookies = spellings_of(cookie_of(self._config))
-        self._tls = tls_of(self._config)
+        self._cookies = secret_variants(load_cookie(self._config))
+        self._tls = load_tls(self._config)
         forwards = self._config["transport"] == PORT_FORWARD
         self.transport = PortForwardTransport(topology.source) if forwards else Transport()
 
@@ -73,7 +73,7 @@ class Opener:
         try:
             return await self._open_with(last, node, calls)
         except CookieRejected:
-            if self._config["cookie"] and may_be_misread(last):
+            if self._config["cookie"] and may_be_altered_by_yaml(last):
                 raise CookieRejected(_QUOTE_COOKIE_HINT) from None
             raise
 
@@ -83,7 +83,7 @@ class Opener:
             return await self._open_at(self._config["port"] or node.known_port, cookie, node, calls)
         except EpmdUnreachable as no_epmd:
             # After a timeout of epmd, a second attempt would cost a second timeout.
-            if not node.port or not no_epmd.hopeless:
+            if not node.port or not no_epmd.is_down:
                 raise
             try:
                 return await self._open_at(node.port, cookie, node, calls)

@@ -33,7 +33,7 @@ class ViewQuery:
         raise NotImplementedError
 
 
-def returned(answer: CallResult) -> Any:
+def result_or_raise(answer: CallResult) -> Any:
     """Return the value of a call.
 
     :raises UnreachableError: the call failed on the member.

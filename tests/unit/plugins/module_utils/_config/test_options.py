@@ -72,9 +72,9 @@ def test_drivers_refer_only_to_options_that_exist() -> None:
     known = {"connect", "disconnect", "list_nodes", "fence"}
     for name in drivers.NAMES:
         options = drivers.options_of(name)
-        assert set(options.takes) <= known
-        assert set(options.own_way) <= set(options.takes)
-        assert {*options.instead, *sum(options.instead.values(), ())} <= known | options.names
+        assert set(options.supported) <= known
+        assert set(options.builtin_calls) <= set(options.supported)
+        assert {*options.conflicts, *sum(options.conflicts.values(), ())} <= known | options.names
         if options.other_driver:
             assert set(options.options[options.other_driver].choices) <= set(drivers.NAMES)
 
@@ -83,7 +83,7 @@ def test_capabilities_of_strategies() -> None:
     def strategies_with(capability: str) -> set[str]:
         return {name for name in strategies.NAMES if getattr(strategies.options_of(name), capability)}
 
-    assert strategies_with("watchable") == strategies_with("asks_kubernetes") == {"kubernetes"}
+    assert strategies_with("watchable") == strategies_with("uses_kubernetes_api") == {"kubernetes"}
     assert (
         strategies_with("has_ttl")
         == strategies_with("may_lack_live")
@@ -91,7 +91,7 @@ def test_capabilities_of_strategies() -> None:
     )
     assert strategies_with("samples") == {"dns", "dns_srv"}
     assert set(strategies.NAMES) - strategies_with("authoritative") == {"gossip"}
-    has_cross_check = strategies.options_of("kubernetes").has_witness
+    has_cross_check = strategies.options_of("kubernetes").has_cross_check
     assert has_cross_check({"lookup": "endpoints"})
     assert not has_cross_check({"lookup": "pods"})
-    assert not StrategyOptions().has_witness({})
+    assert not StrategyOptions().has_cross_check({})

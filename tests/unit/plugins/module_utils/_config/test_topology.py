@@ -40,10 +40,10 @@ def test_scope_follows_discovered_nodes_with_node_basename_label() -> None:
     policy = topology_of({"strategy": "kubernetes", "config": config}).policy
     found = Discovery.complete([Node("worker@10.0.0.2"), Node("api@10.0.0.1"), Node("api@10.0.0.3")])
     assert not policy.in_scope("api@10.0.0.1")
-    assert policy.over(found).scope == ("api@*", "worker@*")
-    assert policy.over(Discovery.complete([])).scope == ()
+    assert policy.for_discovery(found).scope == ("api@*", "worker@*")
+    assert policy.for_discovery(Discovery.complete([])).scope == ()
     own = topology_of({"strategy": "kubernetes", "config": config, "policy": {"scope": ["api@*"]}}).policy
-    assert own.over(found).scope == ("api@*",)
+    assert own.for_discovery(found).scope == ("api@*",)
 
 
 def test_pods_are_connected_before_they_are_ready_and_endpoints_are_not() -> None:
@@ -196,12 +196,12 @@ def test_preset_is_an_alias_for_a_driver(preset) -> None:
 
 
 def test_supported_options_are_accepted_and_builtin_calls_are_treated_as_unset() -> None:
-    own_way = {
+    builtin_calls = {
         "connect": ["net_kernel", "connect_node", []],
         "disconnect": ["erlang", "disconnect_node", []],
         "list_nodes": ["erlang", "nodes", ["connected"]],
     }
-    carried_over = topology_of({"strategy": "dns", "config": DNS, **own_way, "policy": {"fence": True}})
+    carried_over = topology_of({"strategy": "dns", "config": DNS, **builtin_calls, "policy": {"fence": True}})
     assert (carried_over.connect, carried_over.disconnect, carried_over.list_nodes) == (None, None, None)
     own = topology_of({"strategy": "dns", "config": DNS, "connect": OWN, "policy": {"fence": True}})
     assert own.connect == OWN

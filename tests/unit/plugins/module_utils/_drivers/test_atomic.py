@@ -13,8 +13,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import (
     atomic,
-    finished,
-    side_by_side,
+    run_concurrently,
+    run_with_final_step,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import driver_for
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import TableDriver
@@ -80,7 +80,7 @@ def test_interruption_finishes_running_parts_and_skips_queued_parts(
             async with slots:
                 await atomic(partial(log.part, name))
 
-        await side_by_side(partial(one, name) for name in "abcd")
+        await run_concurrently(partial(one, name) for name in "abcd")
 
     assert run_interrupted(two_at_a_time, *at) == end
     assert (log.started, log.ended) == (["a", "b"], ended)
@@ -110,7 +110,7 @@ def test_final_step_runs_after_an_interruption(at: tuple[float, ...], end: float
     async def finish() -> None:
         await log.part("end of " + "".join(started))
 
-    assert run_interrupted(partial(finished, begin, finish), *at) == end
+    assert run_interrupted(partial(run_with_final_step, begin, finish), *at) == end
     assert log.ended == ended
 
 
@@ -120,7 +120,7 @@ def test_concurrent_parts_return_their_results_in_order() -> None:
         return 2 * number
 
     async def run() -> list[int]:
-        return await side_by_side(partial(atomic, partial(double, number)) for number in (1, 2))
+        return await run_concurrently(partial(atomic, partial(double, number)) for number in (1, 2))
 
     assert virtual_time.run(run()) == [2, 4]
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import tls_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.tls_config import load_tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_session import Tls
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
@@ -21,7 +21,7 @@ def authority(tmp_path: Path) -> CertificateAuthority:
 
 
 def build_tls(**tls: Any) -> Tls:
-    found = tls_of({"tls": {key: str(value) if isinstance(value, Path) else value for key, value in tls.items()}})
+    found = load_tls({"tls": {key: str(value) if isinstance(value, Path) else value for key, value in tls.items()}})
     assert found
     return found
 
@@ -44,7 +44,7 @@ def split(pem: Path) -> tuple[Path, Path]:
 
 
 def test_tls_is_off_when_the_option_is_unset() -> None:
-    assert tls_of({"tls": None}) is None
+    assert load_tls({"tls": None}) is None
 
 
 def test_defaults_verify_with_the_system_ca_store() -> None:

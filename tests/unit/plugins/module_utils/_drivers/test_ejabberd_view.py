@@ -33,11 +33,11 @@ def test_known_member_that_is_not_running_is_down() -> None:
 def test_table_is_rare_if_it_is_partly_replicated_or_only_on_down_nodes() -> None:
     tables = [(Atom("own"), [DEAD]), (Atom("of two"), [OTHER, DEAD])]
     view = parse_view("x@1", ([ME, OTHER, DEAD], [ME, OTHER], [], STARTED, tables))
-    assert view.rare == {("x@3", "table:own")}
+    assert view.partly_replicated == {("x@3", "table:own")}
     view = parse_view("x@1", ([ME, OTHER, DEAD], [ME], [], STARTED, tables))
-    assert view.rare == {("x@3", "table:own"), ("x@3", "table:of two"), ("x@2", "table:of two")}
+    assert view.partly_replicated == {("x@3", "table:own"), ("x@3", "table:of two"), ("x@2", "table:of two")}
     view = parse_view("x@1", ([ME, OTHER, DEAD], [ME, OTHER], [], STARTED, [(Atom("mine"), [ME, OTHER])]))
-    assert view.rare == {("x@1", "table:mine"), ("x@2", "table:mine")}
+    assert view.partly_replicated == {("x@1", "table:mine"), ("x@2", "table:mine")}
 
 
 @pytest.mark.parametrize(

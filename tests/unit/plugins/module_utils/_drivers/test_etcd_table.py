@@ -52,15 +52,15 @@ def report(
 
 def snapshot_of(reports: Mapping[str, MemberStatus], *more: Any, **named: Any) -> Snapshot:
     snapshot = ClusterSnapshot(report(1), reports, *more, **named)
-    main = main_list([*reports.values(), *snapshot.strangers.values()])
+    main = main_list([*reports.values(), *snapshot.foreign_nodes.values()])
     assert main
     return replace(snapshot, main=main)
 
 
 def table(snapshot: Snapshot) -> MemberTable:
-    assert all(is_foreign(one, snapshot.main) for one in snapshot.strangers.values())
+    assert all(is_foreign(one, snapshot.main) for one in snapshot.foreign_nodes.values())
     assert not any(is_foreign(one, snapshot.main) for one in snapshot.reports.values())
-    desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.strangers.keys()
+    desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.foreign_nodes.keys()
     layout = Layout(dict.fromkeys(OPTIONS.names), snapshot.main.members)
     return annotated(snapshot.table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired})
 
@@ -151,7 +151,7 @@ def test_unreachable_node_at_the_address_of_a_running_member_is_an_alias() -> No
     )
     assert aliases(snapshot) == {"c": "a"}
     assert aliases(replace(snapshot, lost={"1"})) == {"c": "a"}, "the member responds"
-    assert aliases(replace(snapshot, strangers={"c": report(9, (listed(9),), OTHER_CLUSTER)})) == {}
+    assert aliases(replace(snapshot, foreign_nodes={"c": report(9, (listed(9),), OTHER_CLUSTER)})) == {}
 
 
 def test_shared_client_url_does_not_make_a_node_an_alias() -> None:
@@ -207,8 +207,8 @@ def test_larger_cluster_is_chosen_even_during_an_election() -> None:
     )
     found = table(snapshot)
     assert names(found)["3"] == "c"
-    assert found.strangers.keys() == {"c"}
-    assert "2 of 3 voters" in found.doubt
+    assert found.foreign_nodes.keys() == {"c"}
+    assert "2 of 3 voters" in found.blocker
     assert main_list([report(1, (listed(1),)), alone]) is None
 
 
@@ -216,13 +216,13 @@ def test_removed_member_that_still_runs_is_a_foreign_node() -> None:
     two = THREE[:2]
     snapshot = snapshot_of({"a": report(1, two), "b": report(2, two)}, {}, {"c": report(3, THREE, proven=False)})
     found = table(snapshot)
-    assert found.strangers["c"].startswith("it was removed from this cluster")
-    assert (len(found.entries), found.doubt) == (2, "")
+    assert found.foreign_nodes["c"].startswith("it was removed from this cluster")
+    assert (len(found.entries), found.blocker) == (2, "")
 
 
 def test_different_member_lists_are_reported() -> None:
     snapshot = snapshot_of({"a": report(1), "b": report(2, THREE[:2])})
-    assert table(snapshot).doubt == "b and a list different members"
+    assert table(snapshot).blocker == "b and a list different members"
 
 
 def test_connected_peers_are_parsed_from_the_metrics() -> None:

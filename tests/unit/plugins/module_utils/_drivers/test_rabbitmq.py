@@ -128,7 +128,7 @@ def test_nothing_is_changed_while_members_differ(change: dict[str, Any], doubt: 
     views = clustered(A, B, C)
     views[B] = replace(views[B], **change)
     table = table_of(views, views[A], frozenset({A, B, C}), {})
-    assert doubt in table.doubt
+    assert doubt in table.blocker
     assert planned({**views, **clustered(D)}, A, B, C, D)[D] in ("no_quorum", "partitioned")
 
 
@@ -140,7 +140,7 @@ def test_a_member_that_was_emptied_is_none() -> None:
     views = without_links(views, frozenset({C}))
     assert planned(views, A, B, C) == {C: "connect"}
     lost = table_of(views, views[A], frozenset({A, B, C}), {C: Departing("it answers", ("queue://orders",))})
-    assert (lost.by_name[C].state, lost.by_name[C].only) == ("silent", ("queue://orders",))
+    assert (lost.by_name[C].state, lost.by_name[C].sole_replicas) == ("silent", ("queue://orders",))
 
 
 def test_alarms_and_other_releases_are_told() -> None:

@@ -116,7 +116,7 @@ def test_only_a_blank_node_may_join() -> None:
     more = [Node("blank", "10.0.0.6"), Node("foreign", "10.0.0.7")]
     seen, _waits = observed(Simulated(), [*NODES, *more])
     assert seen.member_table.missing == {"blank"}
-    assert seen.member_table.strangers.keys() == seen.unreachable.keys() == {"foreign"}
+    assert seen.member_table.foreign_nodes.keys() == seen.unreachable.keys() == {"foreign"}
 
 
 def test_without_cluster_ids_disjoint_lists_are_different_clusters() -> None:

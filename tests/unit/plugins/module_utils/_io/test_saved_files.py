@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import cookie_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask, spellings_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import load_cookie
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask, secret_variants
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import hosts_in
 
 pytestmark = [
@@ -18,8 +18,8 @@ pytestmark = [
 
 def test_cookie_file_is_read_with_any_encoding_and_line_ending(tmp_path, encoding, end):
     (tmp_path / "cookie").write_bytes(f"a-cookie{end}".encode(encoding))
-    cookie = cookie_of({"cookie": None, "cookie_file": str(tmp_path / "cookie")})
-    assert spellings_of(cookie)[0] == "a-cookie"
+    cookie = load_cookie({"cookie": None, "cookie_file": str(tmp_path / "cookie")})
+    assert secret_variants(cookie)[0] == "a-cookie"
     assert "a-cookie" not in mask("it is a-cookie.", [f"a-cookie{end}"])
 
 

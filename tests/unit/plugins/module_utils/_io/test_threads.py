@@ -9,7 +9,7 @@ import asyncio
 import threading
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import to_thread, within
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.threads import run_with_timeout, to_thread
 
 TIMEOUT = 60.0
 
@@ -23,9 +23,9 @@ def failing(error):
 
 def test_function_that_finishes_in_time_is_not_aborted() -> None:
     aborts = []
-    assert within(TIMEOUT, lambda: 7, lambda: aborts.append(1)) == 7
+    assert run_with_timeout(TIMEOUT, lambda: 7, lambda: aborts.append(1)) == 7
     with pytest.raises(KeyError, match="gone"):
-        within(TIMEOUT, failing(KeyError("gone")), lambda: aborts.append(1))
+        run_with_timeout(TIMEOUT, failing(KeyError("gone")), lambda: aborts.append(1))
     assert not aborts
 
 
@@ -38,7 +38,7 @@ def test_function_that_times_out_is_aborted() -> None:
         ended.set()
 
     with pytest.raises(TimeoutError):
-        within(0.01, work, aborted.set)
+        run_with_timeout(0.01, work, aborted.set)
     assert ended.wait(TIMEOUT)
 
 

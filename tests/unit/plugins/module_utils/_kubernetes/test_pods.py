@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import PodClue, is_pod_name, trace_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import PodClue, is_pod_name, pod_clue_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming
 from hypothesis import given
 from hypothesis import strategies as st
@@ -18,12 +18,12 @@ DOMAIN = "cluster.local"
 @pytest.mark.parametrize(("mode", "namespace"), [("ip", None), ("dns", "prod")])
 def test_ip_address_is_recovered_from_a_generated_node_name(ip: str, mode: str, namespace: str | None) -> None:
     name = Naming("app", mode, DOMAIN, None).name(ip, "prod", None, None)
-    assert trace_of(name.partition("@")[2], mode, DOMAIN) == PodClue(ip, namespace=namespace)
+    assert pod_clue_of(name.partition("@")[2], mode, DOMAIN) == PodClue(ip, namespace=namespace)
 
 
 def test_pod_name_is_recovered_from_a_generated_node_name() -> None:
     name = Naming("app", "hostname", DOMAIN, "chat").name("10.1.0.7", "prod", "chat-7", None)
-    assert trace_of(name.partition("@")[2], "hostname", DOMAIN) == PodClue(pod_name="chat-7", namespace="prod")
+    assert pod_clue_of(name.partition("@")[2], "hostname", DOMAIN) == PodClue(pod_name="chat-7", namespace="prod")
 
 
 @pytest.mark.parametrize(
@@ -45,7 +45,7 @@ def test_pod_name_is_recovered_from_a_generated_node_name() -> None:
     ],
 )
 def test_name_that_does_not_fit_the_mode_gives_no_pod(mode: str, host: str) -> None:
-    assert trace_of(host, mode, DOMAIN) is None
+    assert pod_clue_of(host, mode, DOMAIN) is None
 
 
 @given(
@@ -53,7 +53,7 @@ def test_name_that_does_not_fit_the_mode_gives_no_pod(mode: str, host: str) -> N
     mode=st.sampled_from(["ip", "dns", "hostname"]),
 )
 def test_recovered_pod_name_and_namespace_are_safe_in_a_url_path(host: str, mode: str) -> None:
-    trace = trace_of(host, mode, DOMAIN)
+    trace = pod_clue_of(host, mode, DOMAIN)
     for part in (trace.pod_name, trace.namespace) if trace else ():
         assert part is None or is_pod_name(part)
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import (
-    edits,
+    edit_distance,
     nearest,
     unknown_options,
 )
@@ -32,7 +32,7 @@ NAMES = st.text("abc_", max_size=6)
     ],
 )
 def test_edit_distance_is_symmetric_and_as_expected(one: str, other: str, expected: int) -> None:
-    assert {edits(*pair) for pair in _both_ways(one, other)} == {expected}
+    assert {edit_distance(*pair) for pair in _both_ways(one, other)} == {expected}
 
 
 def _both_ways(*names: str) -> tuple[tuple[str, ...], ...]:
@@ -41,8 +41,8 @@ def _both_ways(*names: str) -> tuple[tuple[str, ...], ...]:
 
 @given(NAMES, NAMES)
 def test_edit_distance_is_zero_only_for_equal_names(one: str, other: str) -> None:
-    assert (edits(one, other) == 0) == (one == other)
-    assert abs(len(one) - len(other)) <= edits(one, other) <= max(len(one), len(other))
+    assert (edit_distance(one, other) == 0) == (one == other)
+    assert abs(len(one) - len(other)) <= edit_distance(one, other) <= max(len(one), len(other))
 
 
 def test_nearest_returns_the_closest_name_or_none() -> None:

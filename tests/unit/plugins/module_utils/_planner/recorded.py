@@ -66,7 +66,7 @@ def plan_of(situation: Situation) -> dict[str, Any]:
         [action.kind, action.node, action.reason, action.observer, action.refused, action.rejoin]
         for action in found.actions
     ]
-    return {"actions": actions, "islands": [list(island) for island in found.islands], "doubts": len(found.doubts)}
+    return {"actions": actions, "islands": [list(island) for island in found.islands], "doubts": len(found.blockers)}
 
 
 def read() -> list[dict[str, Any]]:

@@ -9,14 +9,14 @@ import dataclasses
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import Absences
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import (
-    Caches,
-    pause_until_fresh,
-    samples_among,
+    CacheDetector,
+    delay_until_fresh,
+    union_if_sampled,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
@@ -27,7 +27,7 @@ FIVE_MINUTES = dataclasses.replace(AT_ONCE, absent_for=300.0, absent_for_live=30
 
 
 def answered(asked, ttl, *numbers, question="app.example.test A", server="127.0.0.53:53"):
-    return dataclasses.replace(discovered(*numbers), answers=(Answered(question, server, asked, ttl),))
+    return dataclasses.replace(discovered(*numbers), answers=(SourceAnswer(question, server, asked, ttl),))
 
 
 def reason_for(number, discovery, absences, now, observation=FIVE, policy=FIVE_MINUTES):
@@ -36,16 +36,16 @@ def reason_for(number, discovery, absences, now, observation=FIVE, policy=FIVE_M
 
 
 class Poller:
-    """Feeds polls of a five-node cluster to an ``Absences`` and its cache detector."""
+    """Feeds polls of a five-node cluster to an ``AbsenceCounter`` and its cache detector."""
 
     def __init__(self, period=300.0) -> None:
-        self.caches = Caches()
-        self.absences = Absences(period, self.caches, samples=True)
+        self.caches = CacheDetector()
+        self.absences = AbsenceCounter(period, self.caches, samples=True)
 
-    def look(self, discovery, now, alive=(1, 2, 3, 4, 5)):
-        self.caches.saw(discovery.answers)
-        self.absences.look(discovery, now)
-        self.absences.saw(FIVE.members, names(*alive), was_poll=True)
+    def record_poll(self, discovery, now, alive=(1, 2, 3, 4, 5)):
+        self.caches.record_answers(discovery.answers)
+        self.absences.record_poll(discovery, now)
+        self.absences.record_members(FIVE.members, names(*alive), was_poll=True)
         return self
 
 
@@ -53,7 +53,7 @@ def after(*polls, period=300.0):
     """Return the absences after these polls, each ``(second, *listed nodes)``. All five nodes keep running."""
     poller = Poller(period)
     for now, *numbers in polls:
-        poller.look(discovered(*numbers), now)
+        poller.record_poll(discovered(*numbers), now)
     return poller.absences
 
 
@@ -85,53 +85,53 @@ def test_gap_between_polls_counts_at_most_a_third_of_the_period(gap, fewest) -> 
 
 def test_failed_or_partial_discovery_neither_counts_nor_resets_absence() -> None:
     absences = after((0, 1, 2, 3, 4), (60, 1, 2, 3, 4))
-    absences.look(Discovery.failed(["SERVFAIL"]), 70)
-    absences.look(Discovery.partial(discovered(1, 2, 3, 4, 5).nodes, ["half"]), 80)
+    absences.record_poll(Discovery.failed(["SERVFAIL"]), 70)
+    absences.record_poll(Discovery.partial(discovered(1, 2, 3, 4, 5).nodes, ["half"]), 80)
     assert absences.absence(80).seconds(name(5)) == 60
 
 
 def test_absence_starts_at_first_poll_after_node_became_a_member() -> None:
     absences, four, five = Poller().absences, discovered(1, 2, 3, 4), names(1, 2, 3, 4, 5)
     for now in (0, 100, 200):
-        absences.look(four, now)
-        absences.saw(four.names, four.names, was_poll=True)
-    absences.look(Discovery.partial(four.nodes, ["half"]), 250)
-    absences.saw(five, five, was_poll=False)
+        absences.record_poll(four, now)
+        absences.record_members(four.names, four.names, was_poll=True)
+    absences.record_poll(Discovery.partial(four.nodes, ["half"]), 250)
+    absences.record_members(five, five, was_poll=False)
     for now in (300, 400):
-        absences.look(four, now)
-        absences.saw(five, five, was_poll=True)
+        absences.record_poll(four, now)
+        absences.record_members(five, five, was_poll=True)
     assert absences.absence(400).seconds(name(5)) == 100
-    absences.saw(four.names, four.names, was_poll=False)
-    absences.saw(five, five, was_poll=True)
+    absences.record_members(four.names, four.names, was_poll=False)
+    absences.record_members(five, five, was_poll=True)
     assert absences.absence(400).seconds(name(5)) == 0
 
 
 def test_empty_list_counts_as_poll_only_with_allow_empty() -> None:
     for may_be_empty, seconds in ((True, 100), (False, 0)):
-        absences = Absences(300.0, Caches(), samples=False, may_be_empty=may_be_empty)
+        absences = AbsenceCounter(300.0, CacheDetector(), samples=False, may_be_empty=may_be_empty)
         for now, listed in ((0, discovered(1, 2)), (100, discovered()), (200, discovered())):
-            absences.look(listed, now)
-            absences.saw(frozenset(), frozenset(), was_poll=False)
+            absences.record_poll(listed, now)
+            absences.record_members(frozenset(), frozenset(), was_poll=False)
         assert absences.absence(200).seconds(name(2)) == seconds
 
 
 def test_cached_answer_does_not_count_as_poll() -> None:
     poller = Poller()
     for second in range(0, 59, 5):
-        poller.look(answered(second, 60 - second, 1, 2, 3, 4), second)
+        poller.record_poll(answered(second, 60 - second, 1, 2, 3, 4), second)
     assert poller.absences.absence(60).seconds(name(5)) == 0
-    poller.look(answered(61, 60, 1, 2, 3, 4), 61)
+    poller.record_poll(answered(61, 60, 1, 2, 3, 4), 61)
     assert poller.absences.absence(61).seconds(name(5)) == 61
 
 
 def test_cached_answer_resets_listed_nodes_and_starts_no_absence() -> None:
     poller = Poller()
     for second in range(0, 601, 60):
-        poller.look(answered(second, 60, 1, 2, 3, 4), second)
+        poller.record_poll(answered(second, 60, 1, 2, 3, 4), second)
     assert poller.absences.absence(600).seconds(name(5)) == 600
-    poller.look(answered(605, 20, 1, 2, 3, 5), 605)
+    poller.record_poll(answered(605, 20, 1, 2, 3, 5), 605)
     assert poller.absences.absence(605).seconds(name(4)) == 0
-    poller.look(answered(661, 60, 1, 2, 3, 4), 661)
+    poller.record_poll(answered(661, 60, 1, 2, 3, 4), 661)
     assert poller.absences.absence(661).seconds(name(5)) == 61
 
 
@@ -206,7 +206,7 @@ def test_restarts_are_not_mistaken_for_sampling() -> None:
         (15, (1, 3), (1, 3)),
         (20, (1, 2, 3), (1, 2, 3)),
     ):
-        poller.look(discovered(*listed), now, alive)
+        poller.record_poll(discovered(*listed), now, alive)
     assert not poller.absences.absence(20).samples
 
 
@@ -216,9 +216,9 @@ def test_absent_for_zero_disables_sampling_detection() -> None:
 
 
 def test_answers_are_samples_only_if_each_omits_a_node_of_the_other() -> None:
-    assert samples_among([discovered(1, 2), discovered(1, 2, 3)]) is None
-    assert samples_among([discovered(1, 2, 3), discovered(1, 2)]) is None
-    union = samples_among([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
+    assert union_if_sampled([discovered(1, 2), discovered(1, 2, 3)]) is None
+    assert union_if_sampled([discovered(1, 2, 3), discovered(1, 2)]) is None
+    union = union_if_sampled([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])
     assert union is not None
     assert (union.status, union.names) == ("partial", names(1, 2, 3, 4))
     found = plan(union, FIVE, AT_ONCE, EXCLUSIVE)
@@ -245,9 +245,9 @@ def test_answers_are_samples_only_if_each_omits_a_node_of_the_other() -> None:
     ],
 )
 def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
-    caches, first = Caches(), answered(0, 30, 1)
+    caches, first = CacheDetector(), answered(0, 30, 1)
     for one in (answered(-9999, longest, 1), first, again):
-        caches.saw(one.answers)
+        caches.record_answers(one.answers)
     assert caches.may_be_older(again.answers, first.answers) == older
 
 
@@ -262,24 +262,24 @@ def test_cached_answer_is_detected_from_its_ttl(again, longest, older) -> None:
     ],
 )
 def test_short_constant_ttl_is_treated_as_possibly_stale(ttl, longest, seen, older) -> None:
-    caches, first, again = Caches(), answered(0, ttl, 1), answered(2, ttl, 1)
+    caches, first, again = CacheDetector(), answered(0, ttl, 1), answered(2, ttl, 1)
     for one in (first, answered(-seen, longest, 1), again):
-        caches.saw(one.answers)
+        caches.record_answers(one.answers)
     assert caches.may_be_older(again.answers, first.answers) == older
 
 
 def test_unknown_original_ttl_is_assumed_to_be_at_least_30_seconds() -> None:
     """Two caches share one address, like the two replicas of a Kubernetes DNS service."""
-    caches, first, again = Caches(), answered(0, 10, 1), answered(2, 25, 1)
-    caches.saw(first.answers)
-    caches.saw(again.answers)
+    caches, first, again = CacheDetector(), answered(0, 10, 1), answered(2, 25, 1)
+    caches.record_answers(first.answers)
+    caches.record_answers(again.answers)
     assert caches.may_be_older(again.answers, first.answers)
 
 
 def test_next_query_waits_until_a_fresh_answer_is_possible() -> None:
     first = answered(0, 30, 1)
-    assert pause_until_fresh(answered(0.2, 30, 1), first) == pytest.approx(1.8)
-    assert pause_until_fresh(answered(2, 28, 1), first) == 28.5
+    assert delay_until_fresh(answered(0.2, 30, 1), first) == pytest.approx(1.8)
+    assert delay_until_fresh(answered(2, 28, 1), first) == 28.5
 
 
 def test_member_found_by_the_cross_check_is_not_pruned() -> None:
@@ -295,7 +295,7 @@ def test_member_found_by_the_cross_check_is_not_pruned() -> None:
 def test_empty_discovery_converges_only_with_allow_empty_and_no_members(observation, allow_empty, converged) -> None:
     found = plan(discovered(), observation, dataclasses.replace(AT_ONCE, allow_empty=allow_empty), EXCLUSIVE)
     assert found.converged == converged
-    assert bool(found.doubts) != converged
+    assert bool(found.blockers) != converged
 
 
 def test_member_is_not_pruned_without_poll_history_if_absence_is_required() -> None:

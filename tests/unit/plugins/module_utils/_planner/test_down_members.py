@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import mesh_diagram
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
 
 from .plans import AT_ONCE, IRREVERSIBLE, discovered, name, names
@@ -77,6 +77,6 @@ def test_prediction_keeps_down_members_and_drops_pruned_members() -> None:
 
 
 def test_diagram_shows_no_links_to_a_down_member() -> None:
-    assert picture("chat", names(1, 2, 3), ALL_REPORT_4_DOWN)[-1] == (
+    assert mesh_diagram("chat", names(1, 2, 3), ALL_REPORT_4_DOWN)[-1] == (
         "  app@10.0.0.4  · · ·    not desired, unreachable, down"
     )

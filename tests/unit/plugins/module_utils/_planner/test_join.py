@@ -9,7 +9,11 @@ import dataclasses
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import DISAGREE, Observation, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import (
+    DISAGREEMENT_TEXT,
+    Observation,
+    View,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 
 from .plans import AT_ONCE, JOINS_ALONE, discovered, mesh, name, names, seen_down, without
@@ -99,8 +103,8 @@ def test_partition_is_reported_for_all_members_and_blocks_joins(islands) -> None
     assert len(found.islands) == len(islands) + 1
     details = {action.node: action.detail for action in found.refusals}
     first, second = name(islands[0][0]), name(islands[1][0])
-    assert f"{second} {DISAGREE}. Stop all members except" in details[first]
-    assert f"no node joins while {first} and {second} {DISAGREE}" in details[name(9)]
+    assert f"{second} {DISAGREEMENT_TEXT}. Stop all members except" in details[first]
+    assert f"no node joins while {first} and {second} {DISAGREEMENT_TEXT}" in details[name(9)]
 
 
 def test_member_reported_dead_during_a_partition_is_not_pruned() -> None:
@@ -222,7 +226,7 @@ def test_prune_is_refused_if_all_holders_of_some_data_would_leave() -> None:
 
     all_nodes = mesh((1, 2, 3, 4))
     rare = frozenset((name(number), "table:archive") for number in (3, 4))
-    holder = dataclasses.replace(all_nodes.views[name(4)], rare=rare)
+    holder = dataclasses.replace(all_nodes.views[name(4)], partly_replicated=rare)
     observed = with_views(all_nodes, holder)
     assert refusals(observed, 1, 2, 3) == refusals(observed, 3, 4) == {}
     assert refusals(observed, 1, 2) == dict.fromkeys(names(3, 4), "last_copy")

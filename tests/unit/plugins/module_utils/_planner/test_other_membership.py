@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import _is_settled
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import picture
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.diagram import mesh_diagram
 
 from .plans import (
     AT_ONCE,
@@ -96,7 +96,7 @@ def test_full_mesh_with_a_member_table_is_not_converged(table) -> None:
     planned = plan(discovered(1, 2), with_tables(mesh((1, 2)), {2: table}), AT_ONCE, TRANSITIVE)
     assert not planned.actions
     assert not planned.converged
-    (reason,) = planned.doubts
+    (reason,) = planned.blockers
     assert f"{table.system.name} keeps its own member table on {name(2)}" in reason
     # mesh_only would partition a RabbitMQ cluster, so it must not be advised there.
     assert ("driver_config.mesh_only: true" in reason) == (table is SHARED)
@@ -109,21 +109,21 @@ def test_custom_function_lifts_only_the_matching_refusal(option) -> None:
     planned = plan(discovered(1, 2), apart, AT_ONCE, rules)
     assert bool(planned.connects) == (option == "connect")
     assert bool(planned.prunes) == (option == "disconnect")
-    assert bool(planned.doubts) == (option != "list_nodes")
+    assert bool(planned.blockers) == (option != "list_nodes")
 
 
 def test_partitions_are_reported_for_each_member() -> None:
     tables = {1: TableReport(RABBITMQ, names(2)), 2: TableReport(RABBITMQ, None), 3: RABBIT, 4: SHARED}
     observation = with_tables(mesh((1, 2, 3, 4)), tables)
     planned = plan(discovered(1, 2, 3, 4), observation, AT_ONCE, TRANSITIVE)
-    first, *partitions = planned.doubts
+    first, *partitions = planned.blockers
     assert f"RabbitMQ keeps its own member table on {name(1)}, {name(2)}, {name(3)};" in first
     assert partitions == [
         f"RabbitMQ on {name(1)} reports that it is partitioned from {name(2)}: {RABBITMQ.to_heal}",
         f"RabbitMQ on {name(2)} did not report in time whether it is partitioned",
     ]
     assert "rabbitmqctl stop_app" in partitions[0]
-    lines = picture("queue", names(1, 2, 3, 4), observation)
+    lines = mesh_diagram("queue", names(1, 2, 3, 4), observation)
     assert [line.split("  ")[-1] for line in lines if "@" in line] == [
         f"RabbitMQ, partitioned from {name(2)}",
         "RabbitMQ",
@@ -135,4 +135,4 @@ def test_partitions_are_reported_for_each_member() -> None:
 def test_mesh_without_a_member_table_is_pruned_normally() -> None:
     planned = plan(discovered(1, 2), mesh((1, 2, 9), synced=True), AT_ONCE, EXCLUSIVE)
     assert planned.prunes
-    assert not planned.doubts
+    assert not planned.blockers

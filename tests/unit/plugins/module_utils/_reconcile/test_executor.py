@@ -79,7 +79,7 @@ def test_pending_action_is_planned_again_and_blocks_later_stages() -> None:
     cluster = Cluster(names(1, 2, 5), names(3))
     run = Run(SimulatedDriver(cluster, outcomes={name(5): Pending("it hands over", "3 of 9 slots")}), 1, 2, 3)
     result = run.complete()
-    assert [(action.kind, action.node) for action in run.driver.begun] == [
+    assert [(action.kind, action.node) for action in run.driver.started_actions] == [
         ("prune", name(5)),
         ("prune", name(5)),
         ("connect", name(3)),
@@ -93,9 +93,9 @@ def test_cluster_is_not_converged_while_an_action_is_pending_or_unknown(outcome)
     class Hidden(SimulatedDriver):
         """A driver whose views show a change before it has finished."""
 
-        async def _one(self, action, fails, report) -> None:
+        async def _perform_action(self, action, fails, report) -> None:
             self.cluster.connect(str(action.observer), action.node)
-            await super()._one(action, fails, report)
+            await super()._perform_action(action, fails, report)
 
     driver = Hidden(Cluster(names(1, 2), names(3)), outcomes={name(3): outcome})
     result = Run(driver, 1, 2, 3, max_rounds=1).complete()
@@ -109,7 +109,7 @@ def test_unknown_outcome_stops_all_further_changes_and_is_reported() -> None:
     cluster = Cluster(names(1, 2, 5, 6), names(3))
     run = Run(SimulatedDriver(cluster, outcomes={name(5): Unknown("the call timed out")}), 1, 2, 3)
     result = run.complete()
-    assert [action.node for action in run.driver.begun] == [name(5)]
+    assert [action.node for action in run.driver.started_actions] == [name(5)]
     assert (result["rounds"], result["changed"], result["converged"]) == (1, False, False)
     assert "nothing more is changed in this run: the call timed out" in warnings_of(run)
     assert result["events"] == []
@@ -188,7 +188,7 @@ def seven_to_prune() -> Run:
 def test_interruption_finishes_the_current_action_and_starts_no_other() -> None:
     run = seven_to_prune()
     result, ended = run.interrupted(25)
-    assert [action.node for action in run.driver.begun] == [name(3), name(4), name(5)]
+    assert [action.node for action in run.driver.started_actions] == [name(3), name(4), name(5)]
     assert ended == 30, "the third was finished"
     assert pruned(result) == [name(3), name(4), name(5)]
     assert [(event["event"], event["node"]) for event in result["events"]] == [

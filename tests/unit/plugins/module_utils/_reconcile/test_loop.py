@@ -22,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import loop as _loop
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import pace as _pace
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace, Retries
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Backoff, LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history as _history
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
@@ -58,7 +58,7 @@ class Scenario:
 def loop(monkeypatch: pytest.MonkeyPatch, loop_in_real_time):
     """Run the loop in virtual time, with a source that answers immediately."""
     monkeypatch.setattr(asyncio, "run", virtual_time.run)
-    monkeypatch.setattr(_reconcile, "to_thread", virtual_time.at_once)
+    monkeypatch.setattr(_reconcile, "to_thread", virtual_time.run_without_thread)
     return loop_in_real_time
 
 
@@ -107,7 +107,7 @@ def test_temporary_source_failure_neither_ends_the_loop_nor_prunes(loop) -> None
     scenario = Scenario(
         SimulatedDriver(Cluster(names(1, 2, 3))), [discovered(1, 2, 3), FAILED, FAILED, discovered(1, 2, 3)]
     )
-    result = loop(scenario, Pace(duration=60, interval=5))
+    result = loop(scenario, LoopTiming(duration=60, interval=5))
     assert kinds(result["events"]) == [("round_failed", None), ("recovered", None)]
     assert without_lifecycle(scenario.emitted) == result["events"]
     assert (result["changed"], result["converged"], result["status"]) == (False, True, "complete")
@@ -117,7 +117,7 @@ def test_temporary_source_failure_neither_ends_the_loop_nor_prunes(loop) -> None
 def test_loop_fails_if_its_last_run_fails_and_reports_earlier_changes(loop) -> None:
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2), names(3))), [discovered(1, 2, 3), FAILED])
     with pytest.raises(RoundError, match="discovery failed, so nothing was changed: SERVFAIL") as raised:
-        loop(scenario, Pace(duration=60, interval=5))
+        loop(scenario, LoopTiming(duration=60, interval=5))
     assert raised.value.result["changed"]
     assert kinds(raised.value.result["events"]) == [("joined", name(3)), ("round_failed", None)]
 
@@ -134,7 +134,7 @@ def test_member_that_dies_and_returns_gives_lost_and_back_events(loop) -> None:
 
     terminating = Discovery((*discovered(1, 2).nodes, Node(name(3), state="terminating")), COMPLETE)
     scenario = Scenario(SimulatedDriver(cluster), [*[discovered(1, 2, 3)] * 8, terminating], before_poll)
-    result = loop(scenario, Pace(duration=60, interval=5))
+    result = loop(scenario, LoopTiming(duration=60, interval=5))
     assert texts(result["events"], "lost", "back") == [
         f"lost {name(3)}: the node stopped responding: it does not answer",
         f"back {name(3)}: the node is responding again",
@@ -150,15 +150,17 @@ def test_no_lost_events_while_no_node_responds(loop) -> None:
     cluster = Cluster(names(1, 2, 3))
 
     def before_poll(number) -> None:
-        cluster.far = set(names(1, 2, 3)) if number in (3, 4) else set()
+        cluster.unreachable = set(names(1, 2, 3)) if number in (3, 4) else set()
 
-    result = loop(Scenario(SimulatedDriver(cluster), [discovered(1, 2, 3)], before_poll), Pace(duration=60, interval=5))
+    result = loop(
+        Scenario(SimulatedDriver(cluster), [discovered(1, 2, 3)], before_poll), LoopTiming(duration=60, interval=5)
+    )
     assert kinds(result["events"]) == [("round_failed", None), ("recovered", None)]
 
 
 def test_loop_emits_started_alive_and_ended_events(loop) -> None:
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2), names(3))), [discovered(1, 2, 3)])
-    result = loop(scenario, Pace(duration=1000, interval=50, watch=False))
+    result = loop(scenario, LoopTiming(duration=1000, interval=50, watch=False))
     first, *others = texts(scenario.emitted, *LIFECYCLE_EVENTS)
     assert re.fullmatch(r"started : until \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC, polling every 50 s", first)
     assert others == [
@@ -173,7 +175,7 @@ def test_each_change_of_the_verdict_is_an_event(loop) -> None:
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2), names(3))), answers)
     changes = [
         (event["before"], event["after"])
-        for event in loop(scenario, Pace(duration=60, interval=5), prune=False)["events"]
+        for event in loop(scenario, LoopTiming(duration=60, interval=5), prune=False)["events"]
         if event["event"] == "verdict_changed"
     ]
     assert changes == [("split", "whole"), ("whole", "discovery_failed"), ("discovery_failed", "not_whole")]
@@ -182,7 +184,7 @@ def test_each_change_of_the_verdict_is_an_event(loop) -> None:
 def test_first_verdict_is_compared_with_the_previous_runs_verdict(loop, tmp_path) -> None:
     def changes_of(cluster):
         result = loop(
-            Scenario(SimulatedDriver(cluster), [discovered(1, 2, 3)]), Pace(duration=10, interval=5), tmp_path
+            Scenario(SimulatedDriver(cluster), [discovered(1, 2, 3)]), LoopTiming(duration=10, interval=5), tmp_path
         )
         return [event["reason"] for event in result["events"] if event["event"] == "verdict_changed"]
 
@@ -203,7 +205,7 @@ def test_interruption_during_discovery_keeps_the_previous_result(loop_in_real_ti
 
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2, 3))), [discovered(1, 2, 3)], terminate_at_second_poll)
     with pytest.raises(RoundError, match="interrupted") as caught:
-        loop_in_real_time(scenario, Pace(duration=600, interval=0.1))
+        loop_in_real_time(scenario, LoopTiming(duration=600, interval=0.1))
     over.set()
     result = caught.value.result
     assert (result["converged"], result["status"], len(result["desired"])) == (True, "complete", 3), result
@@ -212,7 +214,7 @@ def test_interruption_during_discovery_keeps_the_previous_result(loop_in_real_ti
 def test_max_prune_spans_all_runs_and_each_refusal_is_emitted_once(loop) -> None:
     shrinking = [discovered(*range(1, left + 1)) for left in (10, 9, 8, 7, 6, 5)]
     scenario = Scenario(SimulatedDriver(Cluster(names(*range(1, 11)))), shrinking)
-    result = loop(scenario, Pace(duration=60, interval=5), max_prune="3")
+    result = loop(scenario, LoopTiming(duration=60, interval=5), max_prune="3")
     assert kinds(scenario.emitted) == [
         ("left", name(10)),
         ("left", name(9)),
@@ -238,7 +240,7 @@ class IneffectiveDriver(SimulatedDriver):
 
 def test_ineffective_connect_is_not_repeated_in_every_run(loop) -> None:
     scenario = Scenario(IneffectiveDriver(Cluster(names(1, 2), names(3))), [discovered(1, 2, 3)])
-    result = loop(scenario, Pace(duration=60, interval=5))
+    result = loop(scenario, LoopTiming(duration=60, interval=5))
     assert scenario.polls > 3
     assert scenario.driver.connects == 2
     assert [refused["reason"] for refused in result["refused"]] == ["unsteady"]
@@ -247,17 +249,17 @@ def test_ineffective_connect_is_not_repeated_in_every_run(loop) -> None:
 def test_node_is_reconnected_every_time_if_each_connect_succeeds(loop) -> None:
     cluster = Cluster(names(1, 2, 3))
     scenario = Scenario(SimulatedDriver(cluster), [discovered(1, 2, 3)], lambda _number: cluster.isolate(name(3)))
-    result = loop(scenario, Pace(duration=60, interval=5))
+    result = loop(scenario, LoopTiming(duration=60, interval=5))
     assert scenario.polls == 12
     assert kinds(result["events"]) == [("joined", name(3))] * scenario.polls
 
 
 def test_result_keeps_only_the_newest_events(loop, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_history, "MOST_KEPT", 3)
+    monkeypatch.setattr(_history, "MAX_ENTRIES", 3)
     answers = [discovered(1, 2, 3), FAILED] * 50
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2, 3))), answers)
     try:
-        result = loop(scenario, Pace(duration=60, interval=5))
+        result = loop(scenario, LoopTiming(duration=60, interval=5))
     except RoundError as error:
         result = error.result
     assert len(scenario.emitted) > 3
@@ -277,7 +279,7 @@ def test_temporary_state_problem_is_reported_and_a_later_pause_applies(loop, tmp
 
     answers = [*[discovered(1, 2)] * 4, discovered(1, 2, 3)]
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2), names(3))), answers, before_poll)
-    result = loop(scenario, Pace(duration=60, interval=5), tmp_path)
+    result = loop(scenario, LoopTiming(duration=60, interval=5), tmp_path)
     problem, end = texts(result["events"], "memory")
     assert "cannot be written to: No space left on device" in problem
     assert end == "memory : the state directory is usable again"
@@ -305,8 +307,8 @@ def test_source_change_triggers_a_run_at_once_and_a_burst_triggers_one(loop, mon
         [discovered(1, 2, 3)],
         lambda _number: times.append(asyncio.get_running_loop().time()),
     )
-    result = loop(scenario, Pace(duration=100, interval=60, watch=True))
-    assert times == pytest.approx([0, 30, 30 + _pace.SPACING, 90 + _pace.SPACING])
+    result = loop(scenario, LoopTiming(duration=100, interval=60, watch=True))
+    assert times == pytest.approx([0, 30, 30 + _pace.MIN_ROUND_GAP, 90 + _pace.MIN_ROUND_GAP])
     assert kinds(result["events"]) == [("watch", None)]
 
 
@@ -317,7 +319,7 @@ def test_broken_watch_fails_the_loop_instead_of_falling_back_to_polling(loop, mo
     monkeypatch.setattr(_loop, "watch", watch)
     scenario = Scenario(SimulatedDriver(Cluster(names(1, 2, 3))), [discovered(1, 2, 3)])
     with pytest.raises(RuntimeError, match="no such thing"):
-        loop(scenario, Pace(duration=60, interval=60, watch=True))
+        loop(scenario, LoopTiming(duration=60, interval=60, watch=True))
 
 
 def test_stuck_run_is_aborted_after_the_grace_period(loop) -> None:
@@ -327,17 +329,17 @@ def test_stuck_run_is_aborted_after_the_grace_period(loop) -> None:
 
     scenario = Scenario(Stuck(Cluster(names(1, 2, 3))), [discovered(1, 2, 3)])
     with pytest.raises(RoundError, match="not finished 120 s after the duration of 60 s"):
-        loop(scenario, Pace(duration=60, interval=5))
+        loop(scenario, LoopTiming(duration=60, interval=5))
 
 
 @pytest.mark.parametrize(("ttl", "pause"), [(None, 30), (0, 1), (5, 5), (86400, 300)])
 def test_ttl_interval_follows_the_records_within_limits(ttl, pause) -> None:
-    assert Pace(interval=None).pause(ttl) == pause
-    assert Pace(interval=7).pause(ttl) == 7
+    assert LoopTiming(interval=None).pause(ttl) == pause
+    assert LoopTiming(interval=7).pause(ttl) == 7
 
 
 def test_retries_back_off_exponentially_up_to_the_interval() -> None:
-    retries = Retries()
+    retries = Backoff()
     assert [retries.pause(False, 30) for _try in range(7)] == [1, 2, 4, 8, 16, 30, 30]
     assert retries.pause(True, 30) == 30
     assert retries.pause(False, 30) == 1

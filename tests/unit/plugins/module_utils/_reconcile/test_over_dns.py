@@ -10,9 +10,9 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import Loop
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Pace
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
 
@@ -46,11 +46,11 @@ def pruned_in_two_hours(before, after, from_source=False, interval=60, **policy)
         if now < HOUR:
             found, answered = (
                 discovered(1, 2, 3, 4, 5),
-                Answered("app.example.test A", "127.0.0.53:53", now, before(now)),
+                SourceAnswer("app.example.test A", "127.0.0.53:53", now, before(now)),
             )
         else:
             found = discovered(1, 2, 3, 4)
-            answered = Answered("app.example.test A", "127.0.0.53:53", now, after(now), from_source)
+            answered = SourceAnswer("app.example.test A", "127.0.0.53:53", now, after(now), from_source)
         return replace(found, ttl=answered.ttl, answers=(answered,))
 
     return pruned("dns", {"query": "app.example.test"}, poll, interval, **policy)
@@ -62,7 +62,7 @@ def pruned(strategy, config, poll, interval, **policy):
     topology = topology_of({"topology": "chat", "strategy": strategy, "config": config, "policy": policy})
     history = History("chat", False, lambda _event: None)
     reconciler = Reconciler(topology, SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), history.record, poll)
-    run(Loop(reconciler, history, topology.source, 5, Pace(duration=2 * HOUR, interval=interval)).run())
+    run(Loop(reconciler, history, topology.source, 5, LoopTiming(duration=2 * HOUR, interval=interval)).run())
     return [link["node"] for link in history.result()["pruned"]]
 
 

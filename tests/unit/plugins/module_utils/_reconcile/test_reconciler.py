@@ -11,7 +11,7 @@ import dataclasses
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
 
 from tests.harness.simulation import virtual_time
@@ -27,7 +27,7 @@ def run(monkeypatch: pytest.MonkeyPatch):
         last = discoveries[-1]
         monkeypatch.setattr(_reconcile, "driver_for", lambda topology: driver)
         monkeypatch.setattr(_reconcile, "discover", lambda source_, attempt: next(source, last))
-        monkeypatch.setattr(_reconcile, "to_thread", virtual_time.at_once)
+        monkeypatch.setattr(_reconcile, "to_thread", virtual_time.run_without_thread)
         monkeypatch.setattr(asyncio, "run", virtual_time.run)
         topology = topology_of(
             {
@@ -78,7 +78,7 @@ def test_member_is_pruned_only_if_every_confirmation_omits_it(run, answers, prun
 
 def test_member_listed_by_one_nameserver_is_kept_even_with_identical_ttls(run) -> None:
     def answer(discovery, server):
-        answers = (Answered("app.example.test A", server, 100.0, 30.0),)
+        answers = (SourceAnswer("app.example.test A", server, 100.0, 30.0),)
         return dataclasses.replace(discovery, answers=answers)
 
     answers = [answer(GONE[0], "127.0.0.53:53"), answer(BACK[0], "127.0.0.54:53"), answer(GONE[0], "127.0.0.53:53")]

@@ -58,7 +58,7 @@ class SelfHealing(RuleBasedStateMachine):
 
     @rule(far=some_names)
     def nodes_become_unreachable(self, far) -> None:
-        self.cluster.far = set(far)
+        self.cluster.unreachable = set(far)
 
     # Source events
 
@@ -114,7 +114,7 @@ class SelfHealing(RuleBasedStateMachine):
     @precondition(lambda self: self.answer.status == "complete" and self.desired & self.cluster.alive)
     @rule()
     def cluster_heals_once_faults_end(self) -> None:
-        self.cluster.far = set()
+        self.cluster.unreachable = set()
         self._run(rounds=10)
         wanted = self.desired & self.cluster.alive
         assert all(self.cluster.peers(name) >= wanted - {name} for name in wanted), "whole"
@@ -145,7 +145,9 @@ class SelfHealing(RuleBasedStateMachine):
         try:
             asyncio.run(Reconciler(topology, driver, record, poll).converge(check, rounds))
         except RoundAborted:
-            assert self.answer.status == "failed" or not self.answer.names & (self.cluster.alive - self.cluster.far)
+            assert self.answer.status == "failed" or not self.answer.names & (
+                self.cluster.alive - self.cluster.unreachable
+            )
         return record.membership_result()
 
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import causes, few
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import abbreviate_names, causes
 
 
 def test_problems_that_differ_only_in_the_node_share_a_cause() -> None:
@@ -29,5 +29,5 @@ def test_different_causes_stay_apart() -> None:
 
 
 def test_long_name_list_is_abbreviated_with_a_count() -> None:
-    assert few([f"a{number}" for number in range(10, 0, -1)]) == "a1, a2, a3, a4, a5 and 5 more"
-    assert few({"b", "a"}) == "a, b"
+    assert abbreviate_names([f"a{number}" for number in range(10, 0, -1)]) == "a1, a2, a3, a4, a5 and 5 more"
+    assert abbreviate_names({"b", "a"}) == "a, b"

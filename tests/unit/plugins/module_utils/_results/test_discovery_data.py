@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of, listing_of
 
-ANSWERED = Answered("app.test A", "10.0.0.53:53", 12.5, 30.0)
+ANSWERED = SourceAnswer("app.test A", "10.0.0.53:53", 12.5, 30.0)
 NODES = [Node("a@h"), Node("b@h", "10.0.0.1", "terminating", {"zone": "x"})]
 
 

@@ -27,7 +27,7 @@ class PlannedEvents(Events):
 
     def observe(self, observation):
         planned = plan(self.discovery, observation, self.policy, self.rules)
-        self.saw(self.discovery.names, observation, planned)
+        self.record_observation(self.discovery.names, observation, planned)
         return planned
 
     def of(self, kind):
@@ -68,10 +68,10 @@ def test_joined_returns_the_nodes_added_to_the_largest_island(before, after, exp
 def test_node_connected_over_several_rounds_has_one_joined_event() -> None:
     events = PlannedEvents(1, 2, 3, rules=PAIRWISE)
     events.observe(mesh((1, 2), (3,)))
-    events.did({connect(3, 1): Done(), connect(3, 2): Done()})
+    events.record_outcomes({connect(3, 1): Done(), connect(3, 2): Done()})
     events.observe(mesh((1, 2, 3)))
     events.observe(mesh((1, 2), (3,)))
-    events.did({connect(3, 2): Done()})
+    events.record_outcomes({connect(3, 2): Done()})
     events.observe(mesh((1, 2, 3)))
     assert events.all() == [
         {
@@ -87,7 +87,7 @@ def test_node_connected_over_several_rounds_has_one_joined_event() -> None:
 def test_node_that_is_disconnected_again_has_no_joined_event() -> None:
     events = PlannedEvents(1, 2, 3)
     events.observe(mesh((1, 2), (3,)))
-    events.did({connect(3, 1): Done()})
+    events.record_outcomes({connect(3, 1): Done()})
     events.observe(mesh((1, 2, 3)))
     events.observe(mesh((1, 2), (3,)))
     assert events.all() == []
@@ -96,7 +96,7 @@ def test_node_that_is_disconnected_again_has_no_joined_event() -> None:
 def test_other_nodes_of_a_merged_island_join_without_an_observer() -> None:
     events = PlannedEvents(1, 2, 3, 4, 5)
     events.observe(mesh((1, 2, 3), (4, 5)))
-    events.did({connect(4, 1): Done()})
+    events.record_outcomes({connect(4, 1): Done()})
     events.observe(mesh((1, 2, 3, 4, 5)))
     assert [(event["node"], event["observer"]) for event in events.all()] == [(name(4), name(1)), (name(5), None)]
 
@@ -104,7 +104,7 @@ def test_other_nodes_of_a_merged_island_join_without_an_observer() -> None:
 def test_undesired_node_has_no_joined_event() -> None:
     events = PlannedEvents(1, 2, 3, policy=dataclasses.replace(AT_ONCE, prune=False))
     events.observe(mesh((1, 2), (3, 4)))
-    events.did({connect(3, 1): Done()})
+    events.record_outcomes({connect(3, 1): Done()})
     events.observe(mesh((1, 2, 3, 4)))
     assert events.of("joined") == [name(3)]
 
@@ -112,7 +112,7 @@ def test_undesired_node_has_no_joined_event() -> None:
 def test_node_pruned_on_several_observers_has_one_left_event() -> None:
     events = PlannedEvents(1, 2)
     events.observe(mesh((1, 2, 3)))
-    events.did({prune(3, 1): Done(), prune(3, 2): Done()})
+    events.record_outcomes({prune(3, 1): Done(), prune(3, 2): Done()})
     assert events.of("left") == [name(3)], "the run may end before the next observation"
     events.observe(mesh((1, 2)))
     assert events.all() == [
@@ -129,7 +129,7 @@ def test_node_pruned_on_several_observers_has_one_left_event() -> None:
 def test_node_still_listed_by_a_member_has_no_left_event() -> None:
     events = PlannedEvents(1, 2)
     events.observe(mesh((1, 2, 3)))
-    events.did({prune(3, 1): Done(), prune(3, 2): Failed("it is busy")})
+    events.record_outcomes({prune(3, 1): Done(), prune(3, 2): Failed("it is busy")})
     assert events.of("left") == []
     events.observe(listing(_1=(2,), _2=(1, 3)))
     assert events.of("left") == []
@@ -140,7 +140,7 @@ def test_node_still_listed_by_a_member_has_no_left_event() -> None:
 def test_no_left_event_while_a_member_whose_prune_failed_is_unreachable() -> None:
     events = PlannedEvents(1, 2)
     events.observe(mesh((1, 2, 3)))
-    events.did({prune(3, 1): Done(), prune(3, 2): Failed("it froze")})
+    events.record_outcomes({prune(3, 1): Done(), prune(3, 2): Failed("it froze")})
     events.observe(Observation(mesh((1,)).views, {name(2): Unreachable("it froze")}))
     assert events.of("left") == []
 
@@ -148,7 +148,7 @@ def test_no_left_event_while_a_member_whose_prune_failed_is_unreachable() -> Non
 def test_node_that_reconnected_has_no_left_event() -> None:
     events = PlannedEvents(1, 2)
     events.observe(mesh((1, 2, 3)))
-    events.did({prune(3, 1): Done(), prune(3, 2): Done()})
+    events.record_outcomes({prune(3, 1): Done(), prune(3, 2): Done()})
     events.observe(listing(_1=(2,), _2=(1,), _3=(1,)))
     assert events.of("left") == []
     events.observe(listing(_1=(2,), _2=(1,), _3=()))
@@ -158,8 +158,8 @@ def test_node_that_reconnected_has_no_left_event() -> None:
 def test_observation_without_views_does_not_change_events() -> None:
     events = PlannedEvents(1, 2, 3)
     events.observe(mesh((1, 2, 4), (3,)))
-    events.did({prune(4, 1): Failed("it is busy"), prune(4, 2): Failed("it is busy")})
-    events.did({connect(3, 1): Done()})
+    events.record_outcomes({prune(4, 1): Failed("it is busy"), prune(4, 2): Failed("it is busy")})
+    events.record_outcomes({connect(3, 1): Done()})
     events.observe(mesh((1, 2, 3, 4)))
     before = events.all()
     events.observe(Observation({}, {name(n): Unreachable("gone") for n in (1, 2, 3)}))
@@ -170,9 +170,9 @@ def test_observation_without_views_does_not_change_events() -> None:
 def test_connect_failed_event_has_the_last_reason() -> None:
     events = PlannedEvents(1, 2, 3)
     events.observe(mesh((1, 2), (3,)))
-    events.did({connect(3, 1): Failed("refused")})
+    events.record_outcomes({connect(3, 1): Failed("refused")})
     events.observe(mesh((1, 2), (3,)))
-    events.did({connect(3, 2): Failed("timed out")})
+    events.record_outcomes({connect(3, 2): Failed("timed out")})
     events.observe(mesh((1, 2), (3,)))
     assert events.all() == [
         {"event": "connect_failed", "node": name(3), "reason": "timed out", "observer": name(2), "operation": None},
@@ -182,9 +182,9 @@ def test_connect_failed_event_has_the_last_reason() -> None:
 def test_connect_that_succeeds_on_retry_has_no_failure_event() -> None:
     events = PlannedEvents(1, 2, 3)
     events.observe(mesh((1, 2), (3,)))
-    events.did({connect(3, 1): Failed("refused")})
+    events.record_outcomes({connect(3, 1): Failed("refused")})
     events.observe(mesh((1, 2), (3,)))
-    events.did({connect(3, 2): Done()})
+    events.record_outcomes({connect(3, 2): Done()})
     events.observe(mesh((1, 2, 3)))
     assert [event["event"] for event in events.all()] == ["joined"]
 
@@ -192,7 +192,7 @@ def test_connect_that_succeeds_on_retry_has_no_failure_event() -> None:
 def test_failed_connect_has_no_event_if_the_link_appears_anyway() -> None:
     events = PlannedEvents(1, 2)
     events.observe(mesh((1,), (2,)))
-    events.did({connect(2, 1): Failed("refused")})
+    events.record_outcomes({connect(2, 1): Failed("refused")})
     events.observe(mesh((1, 2)))
     assert events.of("connect_failed") == []
 
@@ -200,7 +200,7 @@ def test_failed_connect_has_no_event_if_the_link_appears_anyway() -> None:
 def test_failed_connect_is_reported_while_either_end_lacks_the_link() -> None:
     events = PlannedEvents(1, 2, 3, rules=PAIRWISE)
     events.observe(mesh((1, 3), (2, 3)))
-    events.did({connect(2, 1): Failed("refused")})
+    events.record_outcomes({connect(2, 1): Failed("refused")})
     events.observe(listing(_1=(3, 2), _2=(3,), _3=(1, 2)))
     assert events.of("connect_failed") == [name(2)]
 
@@ -218,6 +218,6 @@ def test_prune_refused_event_has_the_reason_code() -> None:
 def test_pending_or_unknown_action_has_no_event(outcome) -> None:
     events = PlannedEvents(1, 2, 3)
     events.observe(mesh((1, 2, 4), (3,)))
-    events.did({prune(4, 1): outcome})
-    events.did({connect(3, 1): outcome})
+    events.record_outcomes({prune(4, 1): outcome})
+    events.record_outcomes({connect(3, 1): outcome})
     assert events.all() == []

@@ -11,19 +11,24 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_ASKED, Driver, Phase
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_QUERIED, Driver, Phase
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import phases_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.driver import ExecDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import Entry, MemberTable
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import ADDRESSES, Answered, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
+    ADDRESSES,
+    Discovery,
+    Node,
+    SourceAnswer,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import node_explanation as subject
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_explanation import (
-    Sight,
-    nodes_meant,
-    story,
+    RunSnapshot,
+    explain_node,
+    matching_nodes,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import feasible
 
@@ -33,9 +38,9 @@ PHASES = (Phase("epmd", "start epmd", "e"), Phase("cookie", "fit the cookie", "c
 A, B, C = "app@10.0.0.1", "app@10.0.0.2", "app@10.0.0.3"
 
 
-def _sight(**changes: Any) -> Sight:
+def _sight(**changes: Any) -> RunSnapshot:
     """Build what a run observes of a whole two-node cluster, with the given changes."""
-    whole = Sight(
+    whole = RunSnapshot(
         "dns",
         PHASES,
         Discovery.complete([Node(A, "10.0.0.1"), Node(B, "10.0.0.2")]),
@@ -45,12 +50,12 @@ def _sight(**changes: Any) -> Sight:
     return whole._replace(**changes)
 
 
-def _explain(query: str, sight: Sight) -> dict[str, str]:
-    return {line["part"]: line["text"] for line in story(query, sight, {})["lines"]}
+def _explain(query: str, sight: RunSnapshot) -> dict[str, str]:
+    return {line["part"]: line["text"] for line in explain_node(query, sight, {})["lines"]}
 
 
 def test_healthy_node_passes_all_phases_and_needs_no_action() -> None:
-    answered = Answered("app.test. A", "127.0.0.1", 0, 5)
+    answered = SourceAnswer("app.test. A", "127.0.0.1", 0, 5)
     lines = _explain(A, _sight(discovery=replace(_sight().discovery, answers=(answered,))))
     assert lines == {
         "node": f"{A} is in the cluster",
@@ -95,10 +100,10 @@ def test_explanation_stops_at_the_failed_phase_and_gives_its_advice() -> None:
     ],
 )
 def test_unlisted_member_shows_its_plan_and_advice(action: Action, plan: str, now: str) -> None:
-    observed = Observation({A: View(A, frozenset({C}))}, {C: NOT_ASKED})
+    observed = Observation({A: View(A, frozenset({C}))}, {C: NOT_QUERIED})
     lines = _explain(C, _sight(observation=observed, plan=Plan((action,), ((A, C),))))
     assert lines["discovery"] == "dns does not list it"
-    assert lines["answer"] == NOT_ASKED.reason, "the node was not queried, so no phase failed"
+    assert lines["answer"] == NOT_QUERIED.reason, "the node was not queried, so no phase failed"
     assert lines["plan"].startswith(plan)
     assert now in lines["now"]
 
@@ -124,7 +129,7 @@ def test_node_listed_under_another_name_is_pointed_out() -> None:
 def test_query_matches_name_address_or_attribute(query: str, expected: tuple[str, ...]) -> None:
     pod = Node(C, "10.0.0.3", attributes={ADDRESSES: ["10.0.0.3", "fd00::7"], "pod_name": "chat-7f9"})
     found = Discovery.complete([Node(A), Node(B), pod])
-    assert nodes_meant(query, found, Observation({}, {B: Unreachable("no", answers_as="own@name")})) == expected
+    assert matching_nodes(query, found, Observation({}, {B: Unreachable("no", answers_as="own@name")})) == expected
 
 
 def test_unknown_or_ambiguous_query_gets_a_hint() -> None:
@@ -134,7 +139,7 @@ def test_unknown_or_ambiguous_query_gets_a_hint() -> None:
 
 def test_connect_to_a_down_node_is_not_predicted() -> None:
     connects = tuple(Action(CONNECT, node, "missing", A) for node in (B, C))
-    observed = Observation({}, {B: Unreachable("it does not run", hopeless=True), C: Unreachable("too far for us")})
+    observed = Observation({}, {B: Unreachable("it does not run", is_down=True), C: Unreachable("too far for us")})
     assert feasible(Plan(connects), observed).actions == connects[1:]
 
 
@@ -155,7 +160,7 @@ def test_a_member_of_a_table_is_found_by_any_of_its_names() -> None:
     table = MemberTable("etcd", (Entry("kv3", "fd42", "dead", ("kv3", "10.0.0.3", "10.0.0.3:2380", "fd42")),))
     observed = Observation({"kv1": View("kv1", frozenset({"kv3"}))}, member_table=table)
     for query in ("10.0.0.3", "fd42", "KV3"):
-        assert nodes_meant(query, Discovery.complete([]), observed) == ("kv3",)
+        assert matching_nodes(query, Discovery.complete([]), observed) == ("kv3",)
 
 
 def test_dead_member_is_shown_as_still_in_the_member_list() -> None:

@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.record i
 
 
 def test_waiting_event_repeats_only_while_a_slow_phase_lasts(monkeypatch) -> None:
-    monkeypatch.setattr(waiting, "QUIET", 0.05)
+    monkeypatch.setattr(waiting, "FIRST_REPORT_DELAY", 0.05)
     monkeypatch.setattr(waiting, "_REPEAT_INTERVAL", 0.01)
     emitted: list[Any] = []
     record = RunRecord("chat", False, emit=emitted.append)

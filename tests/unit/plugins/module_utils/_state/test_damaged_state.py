@@ -40,7 +40,7 @@ def runs(tmp_path: Path) -> Runs:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _poll in range(3):
         runs.inspect(names(1, 2, 3, 4))
-        runs.clock.passes(200)
+        runs.clock.advance(200)
     return runs
 
 
@@ -100,7 +100,7 @@ def leaf_paths(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ..
 
 @pytest.mark.parametrize("value", [1e100, -1e100, 1e14, -1e14, 10**400], ids=lambda value: f"{str(value)[:6]}")
 def test_run_survives_any_oversized_number_in_the_state_file(runs: Runs, value: float) -> None:
-    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     whole = file.read_text()
     for *path, last in leaf_paths(json.loads(whole)):
@@ -111,8 +111,8 @@ def test_run_survives_any_oversized_number_in_the_state_file(runs: Runs, value: 
 
 
 def test_longest_possible_pause_is_stored(runs: Runs) -> None:
-    runs.memory().pause.set(Pause(runs.clock.now.wall + duration_of("for", "999999999d")))
-    assert runs.memory().pause.reason()
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + duration_of("for", "999999999d")))
+    assert runs.open_state().pause.reason()
 
 
 @pytest.mark.parametrize(
@@ -126,11 +126,11 @@ def test_longest_possible_pause_is_stored(runs: Runs) -> None:
 )
 def test_state_file_of_an_older_version_keeps_its_pause(runs: Runs, earlier: dict[str, Any]) -> None:
     """A value of None means that the older version did not write the key."""
-    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200))
     file = runs.folder / "state.json"
     content = {**json.loads(file.read_text()), **earlier}
     file.write_text(json.dumps({key: value for key, value in content.items() if earlier.get(key, "") is not None}))
-    state = runs.memory()
+    state = runs.open_state()
     assert state.pause.reason()
     assert not state.problems
     assert state.table.has_intent == ("intent" in earlier and earlier["intent"] is not None)
@@ -237,16 +237,16 @@ def refusing(real: Callable[..., Any], number: int, path: str) -> Callable[..., 
 def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
     runs: Runs, monkeypatch, module, function, number, path
 ) -> None:
-    state = runs.memory()
+    state = runs.open_state()
     state.prune_budget.reserve(names(4))
     state.table.store_intent("connect", name(6), name(1))
     state.pause.set(Pause(runs.clock.now.wall + 7200))
-    state = runs.memory()
+    state = runs.open_state()
     with monkeypatch.context() as patched:
         patched.setattr(module, function, refusing(getattr(module, function), number, path))
         state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
         assert os.strerror(number) in state.problems[0]
-    later = runs.memory()
+    later = runs.open_state()
     assert later.pause.reason()
     assert later.prune_budget.spent() == names(4)
     assert later.table.pending_change(lambda _asked: False)
@@ -258,32 +258,32 @@ def test_failed_write_keeps_the_stored_pause_prunes_and_intent(
 
 
 def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, monkeypatch) -> None:
-    state = runs.memory()
+    state = runs.open_state()
     with monkeypatch.context() as patched:
         patched.setattr(os, "replace", refusing(os.replace, errno.ENOSPC, "state.json.new"))
         state.store.retry_file()
         state.prune_budget.reserve(names(4))
         state.table.store_intent("connect", name(6), name(1))
-        runs.clock.passes(60)
+        runs.clock.advance(60)
         state.store.retry_file()
         state.absence.record_discovery(discovered(1, 2, 3, 4, 5))
         assert state.prune_budget.spent() == names(4)
-    runs.memory().prune_budget.reserve(names(3))
+    runs.open_state().prune_budget.reserve(names(3))
     state.store.retry_file()
     state.absence.record_discovery(discovered(1, 2, 3))
     assert state.prune_budget.spent() == names(3, 4)
-    assert runs.memory().prune_budget.spent() == names(3, 4)
-    assert runs.memory().table.pending_change(lambda _asked: False)
+    assert runs.open_state().prune_budget.spent() == names(3, 4)
+    assert runs.open_state().table.pending_change(lambda _asked: False)
 
 
 def test_absences_count_within_one_run_if_the_file_is_read_only(runs: Runs, monkeypatch) -> None:
     monkeypatch.setattr(os, "replace", refusing(os.replace, errno.EROFS, "state.json.new"))
-    state = runs.memory()
+    state = runs.open_state()
     for _poll in range(4):
         state.store.retry_file()
         state.absence.record_discovery(discovered(1, 2, 3, 4))
         state.absence.record_members(mesh((1, 2, 3, 4, 5)))
-        runs.clock.passes(200)
+        runs.clock.advance(200)
     assert state.absence.evidence({}).seconds(name(5)) == 600
 
 
@@ -301,13 +301,13 @@ def test_run_warns_and_continues_without_file_locks(runs: Runs, monkeypatch) -> 
 def test_clock_jump_of_a_year_does_not_complete_an_absence(tmp_path: Path, years) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.converge(names(1, 2, 3, 4))
-    for starts_anew in (False, True, True):
-        runs.clock.jumps(years * 365 * 86400)
-        if starts_anew:
-            runs.clock.starts_anew()
+    for reboot in (False, True, True):
+        runs.clock.shift_wall_clock(years * 365 * 86400)
+        if reboot:
+            runs.clock.reboot()
         result = runs.converge(names(1, 2, 3, 4))
         if pruned(result):
-            assert (years, starts_anew) == (1, True), "a prune needs four polls that are far apart"
+            assert (years, reboot) == (1, True), "a prune needs four polls that are far apart"
 
 
 def _make_file(location: Path) -> Path:

@@ -49,13 +49,13 @@ class TableDriver(SimulatedDriver):
         return self.voters.seen([node.name for node in desired])
 
     async def settle(self, desired: Sequence[Node], in_scope: Any, done: Any) -> Observation:
-        if self.stops and self.begun:
+        if self.stops and self.started_actions:
             raise Stopped
         return await self.observe(desired, in_scope)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Any) -> None:
         for action in stage:
-            self.begun.append(action)
+            self.started_actions.append(action)
             self.voters.carry_out(action, [node.name for node in desired])
             report(action, Pending("start it", is_change=True))
 
@@ -75,7 +75,7 @@ class Kv(Runs):
         async def poll(_attempt: int, _pause: float) -> Discovery:
             return Discovery.complete([Node(name) for name in listed])
 
-        asyncio.run(Reconciler(self.topology, self.driver, record, poll, self.memory()).converge(False, 5))
+        asyncio.run(Reconciler(self.topology, self.driver, record, poll, self.open_state()).converge(False, 5))
         return record.membership_result()
 
 
@@ -88,13 +88,13 @@ def test_only_the_lock_holder_clears_a_stored_intent(kv: Kv) -> None:
     kv.heal(*THREE)
     changing = ClusterLock(str(kv.folder), "2027-01-15 08:00 UTC")
     assert asyncio.run(changing.acquire(0)) is None
-    kv.memory().table.store_intent("connect", "kv4", "kv1")
+    kv.open_state().table.store_intent("connect", "kv4", "kv1")
     assert kv.heal(*THREE)["busy"]
     assert kv.heal(*THREE, "kv4")["busy"]
-    assert kv.memory().table.has_intent
+    assert kv.open_state().table.has_intent
     changing.release()
     assert kv.heal(*THREE)["verdict"] == "whole"
-    assert not kv.memory().table.has_intent
+    assert not kv.open_state().table.has_intent
 
 
 def test_member_added_by_a_killed_run_is_recognised_by_the_next_run(kv: Kv) -> None:
@@ -103,5 +103,5 @@ def test_member_added_by_a_killed_run_is_recognised_by_the_next_run(kv: Kv) -> N
         kv.heal(*THREE, "kv4")
     kv.driver.stops = False
     assert refusals(kv.heal(*THREE, "kv4")) == {"kv4": "awaiting_start"}
-    assert kv.memory().table.ours == {"4"}
-    assert not kv.memory().table.has_intent
+    assert kv.open_state().table.added_members == {"4"}
+    assert not kv.open_state().table.has_intent

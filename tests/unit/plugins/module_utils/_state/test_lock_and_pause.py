@@ -126,32 +126,32 @@ def test_change_made_by_another_run_before_the_lock_is_not_repeated(runs: Runs, 
 
 def test_pause_is_read_even_after_a_partial_or_failed_discovery(runs: Runs) -> None:
     """A loop reads the pause again in each round."""
-    state = runs.memory()
-    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200))
+    state = runs.open_state()
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200))
     for discovery in (Discovery.partial([Node(name(1))], ["half"]), Discovery.failed(["SERVFAIL"])):
         state.absence.record_discovery(discovery)
         assert state.pause.reason()
 
 
 def test_paused_run_reports_but_changes_nothing(runs: Runs) -> None:
-    runs.memory().pause.set(Pause(runs.clock.now.wall + 7200, "upgrade", "ann"))
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + 7200, "upgrade", "ann"))
     result = runs.converge(names(1, 2, 3))
     assert refusals(result) == {name(3): "paused"}
     assert result["verdict"] == "split"
     assert "until 2027-01-15 10:00 UTC (upgrade, ann)" in " ".join(runs.warnings)
-    runs.clock.passes(7200)
+    runs.clock.advance(7200)
     assert runs.converge(names(1, 2, 3))["connected"]
 
 
 def test_later_of_two_pauses_applies(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2), names(3)), paused_until="2027-01-15T10:00:00Z")
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.memory().pause.set(Pause(runs.clock.now.wall + 3600))
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + 3600))
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.memory().pause.set(Pause(runs.clock.now.wall + 9 * 3600))
+    runs.open_state().pause.set(Pause(runs.clock.now.wall + 9 * 3600))
     assert "2027-01-15 17:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
-    runs.memory().pause.set(None)
-    runs.clock.passes(2 * 3600)
+    runs.open_state().pause.set(None)
+    runs.clock.advance(2 * 3600)
     assert runs.converge(names(1, 2, 3))["memory"]["paused"] is None
 
 
@@ -159,7 +159,7 @@ def test_prune_is_confirmed_again_if_another_run_had_the_lock_during_confirmatio
     attempts = []
 
     class Overtaken(Runs):
-        async def _ask(self, found: Discovery, attempt: int) -> Discovery:
+        async def _discover(self, found: Discovery, attempt: int) -> Discovery:
             attempts.append(attempt)
             other = ClusterLock(str(self.folder), "2027-01-15 08:00 UTC")
             is_free = await other.acquire(0) is None if attempt else None

@@ -35,8 +35,8 @@ class TableRuns(Runs):
 
     def run_with(self, third: Entry, *listed: str) -> list[str]:
         """Advance the clock by 200 s, run once, and return the reasons planned for the third member."""
-        self.clock.passes(200)
-        discovery, state = Discovery.complete([Node(name) for name in listed]), self.memory()
+        self.clock.advance(200)
+        discovery, state = Discovery.complete([Node(name) for name in listed]), self.open_state()
         names = frozenset({"node1", "node2", third.name})
         running = frozenset(entry.name for entry in (*RUNNING, third) if entry.state == RUNS)
         table = MemberTable("etcd", (*RUNNING, third), "node1")

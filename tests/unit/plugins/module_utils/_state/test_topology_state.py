@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundAborted
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Answered, Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs, pruned, refusals
@@ -33,10 +33,10 @@ def test_max_prune_applies_across_runs(tmp_path: Path) -> None:
     for listed in (names(1, 2, 3, 4), names(1, 2, 3), names(1, 2)):
         result = runs.converge(listed)
         removed += pruned(result)
-        runs.clock.passes(20)
+        runs.clock.advance(20)
     assert removed == [name(5)]
     assert refusals(result) == {name(3): "max_prune", name(4): "max_prune"}
-    runs.clock.passes(300)
+    runs.clock.advance(300)
     assert pruned(runs.converge(names(1, 2, 3))) == [name(4)]
 
 
@@ -46,14 +46,14 @@ def test_absence_accumulates_across_runs_with_gaps_capped_at_a_third(tmp_path, i
     for number in range(1, fewest + 1):
         result = runs.converge(names(1, 2, 3, 4))
         assert pruned(result) == ([name(5)] if number == fewest else []), number
-        runs.clock.passes(interval)
+        runs.clock.advance(interval)
 
 
 def test_inspections_count_towards_absence_and_listing_resets_it(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _poll in range(3):
         runs.inspect(names(1, 2, 3, 4))
-        runs.clock.passes(200)
+        runs.clock.advance(200)
     assert pruned(runs.converge(names(1, 2, 3, 4), check=True)) == [name(5)]
     runs.inspect(FIVE)
     result = runs.converge(names(1, 2, 3, 4))
@@ -70,7 +70,7 @@ def test_failed_or_partial_discovery_neither_counts_nor_resets_absence(tmp_path,
             assert not pruned(runs.converge(listed)) or runs.clock.now.seconds == 1400
         except RoundAborted:
             assert doubtful.status == "failed"
-        runs.clock.passes(100 if listed is doubtful else 150)
+        runs.clock.advance(100 if listed is doubtful else 150)
     assert not runs.cluster.peers(name(5)) or pruned(runs.converge(names(1, 2, 3, 4)))
 
 
@@ -79,14 +79,14 @@ def test_absence_of_an_unlisted_node_starts_when_it_joins(tmp_path: Path) -> Non
     runs = Runs(tmp_path, Cluster(names(1, 2, 3, 5)), policy={**TEN_MINUTES, "max_prune": "100%"})
     for listed in (names(1, 2, 3, 5), *[names(1, 2, 3)] * 8):
         runs.converge(listed)
-        runs.clock.passes(200)
+        runs.clock.advance(200)
     assert runs.cluster.island(name(1)) == names(1, 2, 3)
     runs.cluster.complete(names(1, 2, 3, 5))
     runs.cluster.alive.add(name(4))
     runs.cluster.complete(names(1, 2, 3, 4, 5))
     for _poll in range(3):
         assert refusals(runs.converge(names(1, 2, 3))) == {name(4): "not_yet", name(5): "not_yet"}
-        runs.clock.passes(200)
+        runs.clock.advance(200)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {}
     assert runs.cluster.island(name(1)) == names(1, 2, 3, 4)
 
@@ -94,7 +94,7 @@ def test_absence_of_an_unlisted_node_starts_when_it_joins(tmp_path: Path) -> Non
 def test_new_node_with_a_pruned_name_does_not_inherit_its_absence(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _run in range(4):
-        runs.clock.passes(200)
+        runs.clock.advance(200)
         result = runs.converge(names(1, 2, 3, 4))
     assert pruned(result) == [name(5)]
     runs.cluster.complete(FIVE)
@@ -105,13 +105,13 @@ def test_empty_discoveries_neither_start_nor_extend_an_absence(tmp_path: Path) -
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5))
     for listed in (*[names()] * 9, names(1, 2, 3, 4), names()):
-        runs.clock.passes(200)
+        runs.clock.advance(200)
         runs.inspect(listed)
-    runs.clock.passes(200)
+    runs.clock.advance(200)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
-    runs.clock.passes(200)
+    runs.clock.advance(200)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
-    runs.clock.passes(200)
+    runs.clock.advance(200)
     assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
@@ -119,10 +119,10 @@ def test_discoveries_whose_nodes_are_all_unreachable_do_not_count(tmp_path: Path
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5, 9))
     for _poll in range(9):
-        runs.clock.passes(200)
+        runs.clock.advance(200)
         with pytest.raises(RoundAborted):
             runs.inspect(names(9))
-    runs.clock.passes(200)
+    runs.clock.advance(200)
     assert refusals(runs.converge(names(1, 2, 3, 4, 9)))[name(5)] == "not_yet"
 
 
@@ -134,12 +134,12 @@ def test_pruned_node_that_returns_gives_came_back_instead_of_left(tmp_path: Path
     runs = Runs(tmp_path, Cluster(FIVE))
     assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
     for _run in range(2):
-        runs.clock.passes(60)
+        runs.clock.advance(60)
         runs.cluster.complete(FIVE)
         result = runs.converge(names(1, 2, 3, 4))
         assert events(result) == [("came_back", name(5))]
         assert "policy.fence" in " ".join(runs.warnings)
-    runs.clock.passes(60)
+    runs.clock.advance(60)
     runs.converge(FIVE)
     assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
 
@@ -155,13 +155,13 @@ def test_history_records_each_change_and_its_run(tmp_path: Path) -> None:
 
 def test_verdict_of_the_last_converge_run_is_stored(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2)))
-    assert runs.memory().run_log.verdict is None
+    assert runs.open_state().run_log.verdict is None
     runs.converge(names(1, 2, 3))
-    assert runs.memory().run_log.verdict == "not_whole"
+    assert runs.open_state().run_log.verdict == "not_whole"
     runs.inspect(names(1, 2))
-    assert runs.memory().run_log.verdict == "not_whole"
+    assert runs.open_state().run_log.verdict == "not_whole"
     runs.converge(names(1, 2))
-    assert runs.memory().run_log.verdict == "whole"
+    assert runs.open_state().run_log.verdict == "whole"
 
 
 def test_two_topologies_over_one_mesh_do_not_prune_each_others_nodes(tmp_path: Path) -> None:
@@ -191,17 +191,17 @@ def test_claims_survive_a_failing_source_while_the_topology_still_runs(tmp_path:
     one, other = sharing_a_mesh(tmp_path, policy={"prune": False})
     other.converge(names(5))
     for _run in range(6):
-        one.clock.passes(12 * 3600)
+        one.clock.advance(12 * 3600)
         with pytest.raises(RoundAborted):
             other.converge(Discovery.failed(["503"]))
     assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
-    one.clock.passes(25 * 3600)
+    one.clock.advance(25 * 3600)
     assert pruned(one.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
 def answered(asked: float, ttl: float, *listed: int) -> Discovery:
     """Build a discovery from a nameserver that may cache its answers."""
-    return replace(discovered(*listed), answers=(Answered("app.example.test A", "127.0.0.53:53", asked, ttl),))
+    return replace(discovered(*listed), answers=(SourceAnswer("app.example.test A", "127.0.0.53:53", asked, ttl),))
 
 
 @pytest.mark.parametrize(
@@ -222,7 +222,7 @@ def test_claim_lasts_until_its_topology_would_prune_the_node(tmp_path: Path, lat
     one, other = sharing_a_mesh(tmp_path, policy=policy)
     other.inspect(names(4, 5))
     for number in range(1, 50 if fewest is None else fewest + 1):
-        one.clock.passes(3600)
+        one.clock.advance(3600)
         other.inspect(later)
         result = one.converge(names(1, 2, 3, 4), check=True)
         assert pruned(result) == ([name(5)] if number == fewest else []), number
@@ -231,7 +231,7 @@ def test_claim_lasts_until_its_topology_would_prune_the_node(tmp_path: Path, lat
 def test_claim_is_renewed_when_the_node_is_listed_again(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path)
     for listed in (names(4, 5), names(4), names(4, 5), names(4)):
-        one.clock.passes(60)
+        one.clock.advance(60)
         other.inspect(listed)
         assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
 
@@ -241,7 +241,7 @@ def test_cached_answers_do_not_end_a_claim(tmp_path: Path, first, then, stay) ->
     one, other = sharing_a_mesh(tmp_path)
     other.inspect(answered(30, 30, 4, 5))
     for asked, ttl in (first, then):
-        one.clock.passes(31)
+        one.clock.advance(31)
         other.inspect(answered(asked, ttl, 4))
     assert (refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}) == stay
 
@@ -251,7 +251,7 @@ class CrossCheckedRuns(Runs):
 
     running = names(5)
 
-    async def _ask(self, found: Discovery, attempt: int) -> Discovery:
+    async def _discover(self, found: Discovery, attempt: int) -> Discovery:
         return replace(found, still_running=self.running) if attempt else found
 
 
@@ -264,7 +264,7 @@ def test_node_found_by_the_cross_check_stays_claimed(tmp_path: Path) -> None:
     other.inspect(names(3, 4, 5))
     for _run in range(3):
         for _poll in range(3):
-            one.clock.passes(60)
+            one.clock.advance(60)
             other.inspect(names(3, 4))
             assert refusals(one.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
         assert refusals(other.converge(names(3, 4)))[name(5)] == "still_running"
@@ -277,11 +277,11 @@ def test_node_found_by_the_cross_check_stays_claimed(tmp_path: Path) -> None:
 def test_claims_from_before_a_topology_was_edited_expire_after_an_hour(tmp_path: Path) -> None:
     before = Runs(tmp_path, Cluster(FIVE))
     before.converge(FIVE)
-    before.clock.passes(60)
+    before.clock.advance(60)
     after = Runs(tmp_path, before.cluster, before.clock, policy={"scope": ["*"]})
     assert after.folder != before.folder
     assert refusals(after.converge(names(1, 2, 3, 4))) == {name(5): "claimed"}
-    after.clock.passes(3600)
+    after.clock.advance(3600)
     assert pruned(after.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
@@ -292,9 +292,9 @@ def test_overlapping_topologies_with_the_same_name_keep_their_claims(tmp_path: P
     other = Runs(tmp_path, one.cluster, one.clock, policy={"scope": ["*"]})
     for _run in range(3):
         assert refusals(other.converge(names(1, 2, 4))).keys() <= names(3)
-        one.clock.passes(30)
+        one.clock.advance(30)
         assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed"}
-        one.clock.passes(interval - 30)
+        one.clock.advance(interval - 30)
 
 
 def test_topologies_with_the_same_name_and_different_nodes_keep_their_claims(tmp_path: Path) -> None:
@@ -321,7 +321,7 @@ def test_same_names_at_other_addresses_count_as_another_cluster(tmp_path: Path, 
     production = Runs(tmp_path, Cluster(FIVE))
     staging = Runs(tmp_path, Cluster(FIVE), production.clock, topology="staging")
     staging.inspect(listed("10.2.0", 1, 2, 3, 4, 5))
-    production.clock.passes(later)
+    production.clock.advance(later)
     result = production.converge(listed("10.1.0", 1, 2, 3, 4))
     assert pruned(result) == ([name(5)] if goes else [])
     assert refusals(result) == ({} if goes else {name(5): "claimed"})
@@ -343,7 +343,7 @@ def with_newer_version(content: bytes) -> bytes:
 )
 def test_unreadable_state_file_of_another_topology_blocks_prunes_for_a_day(tmp_path: Path, damage) -> None:
     one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
-    one.clock.jumps(time.time() - one.clock.now.wall)  # match the file system's clock
+    one.clock.shift_wall_clock(time.time() - one.clock.now.wall)  # match the file system's clock
     other = Runs(tmp_path, one.cluster, one.clock, topology="web")
     other.inspect(names(1, 5))
     file = other.folder / "state.json"
@@ -351,7 +351,7 @@ def test_unreadable_state_file_of_another_topology_blocks_prunes_for_a_day(tmp_p
     result = one.converge(names(1, 2, 3), check=True)
     assert refusals(result) == {name(4): "claimed", name(5): "claimed"}
     assert f"{other.folder} (option memory) is damaged" in " ".join(one.warnings)
-    one.clock.passes(86400 + 60)
+    one.clock.advance(86400 + 60)
     assert pruned(one.converge(names(1, 2, 3))) == sorted(names(4, 5))
     assert "is damaged" not in " ".join(one.warnings)
 
@@ -377,7 +377,7 @@ def test_clusters_that_share_a_state_file_do_not_extend_each_others_absences(tmp
     assert one.folder == other.folder
     one.inspect(names(1, 2, 3))
     for _poll in range(9):
-        one.clock.passes(300)
+        one.clock.advance(300)
         other.inspect(names(7, 8, 9))
     assert refusals(one.converge(names(1, 2))) == {name(3): "not_yet"}
 

@@ -9,12 +9,12 @@ from ipaddress import IPv6Network
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import (
     Prefix,
+    embedded_ipv4,
     ip_of,
-    prefixes_in,
-    same_text,
-    stands_for,
+    nat64_prefixes,
+    normalize_host,
     text_of,
-    why_no_host,
+    why_unusable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns, kubernetes_dns
@@ -59,7 +59,9 @@ def test_no_address_is_lost_and_order_does_not_matter(addresses: list[object]) -
     assert len(nodes) + len(left_out) <= len(set(texts))
     reached = {ip.number for ip in map(ip_of, texts) if ip.version == 4}
     for ip in map(ip_of, texts):
-        assert why_no_host(ip) or text_of(ip) in {node.address for node in nodes} or reached & {*stands_for(ip.number)}
+        assert (
+            why_unusable(ip) or text_of(ip) in {node.address for node in nodes} or reached & {*embedded_ipv4(ip.number)}
+        )
     assert dns.nodes_of("app", reversed(texts)) == (nodes, left_out)
 
 
@@ -108,7 +110,7 @@ def test_network_specific_nat64_prefix_applies_only_if_dns_reports_it(network_pr
 
 def test_nat64_prefixes_are_derived_from_ipv4only_arpa() -> None:
     """See RFC 7050 section 3."""
-    assert prefixes_in(["2001:db8::c000:aa", "2001:db8:1::192.0.0.171", "2001:db8:2::1"]) == [
+    assert nat64_prefixes(["2001:db8::c000:aa", "2001:db8:1::192.0.0.171", "2001:db8:2::1"]) == [
         prefix("2001:db8::/96"),
         prefix("2001:db8:1::/96"),
     ]
@@ -129,7 +131,7 @@ def test_address_has_the_same_canonical_form_on_every_python(given_text: str, te
     """See RFC 5952."""
     nodes, _left_out = dns.nodes_of("app", [given_text, text])
     assert [(node.name, node.address) for node in nodes] == [(f"app@{text}", text)]
-    assert same_text(given_text) == same_text(text) == text
+    assert normalize_host(given_text) == normalize_host(text) == text
 
 
 @pytest.mark.parametrize(
@@ -143,7 +145,7 @@ def test_address_has_the_same_canonical_form_on_every_python(given_text: str, te
     ],
 )
 def test_host_spellings_are_compared_in_canonical_form(one: str, other: str, same: bool) -> None:
-    assert (same_text(one) == same_text(other)) is same
+    assert (normalize_host(one) == normalize_host(other)) is same
 
 
 @pytest.mark.parametrize(

@@ -10,9 +10,9 @@ import json
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import (
+    check_json,
     check_lines,
-    code_of,
-    document,
+    exit_code_of,
     line_of,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
@@ -31,23 +31,23 @@ def with_verdict(verdict, **more):
 @pytest.mark.parametrize("verdict", VERDICTS)
 def test_each_verdict_has_its_exit_code(verdict) -> None:
     expected = 0 if verdict == "whole" else 4 if verdict in UNDETERMINED else 2
-    assert code_of(with_verdict(verdict)) == expected
-    assert code_of(with_verdict(verdict), allow=["changing"]) == (0 if verdict == "changing" else expected)
-    assert code_of(with_verdict(verdict), allow=VERDICTS) == 0
+    assert exit_code_of(with_verdict(verdict)) == expected
+    assert exit_code_of(with_verdict(verdict), allow=["changing"]) == (0 if verdict == "changing" else expected)
+    assert exit_code_of(with_verdict(verdict), allow=VERDICTS) == 0
 
 
 def test_failed_run_exits_with_code_4() -> None:
-    assert code_of(with_verdict("whole", failed=True, msg="a task file of on_join failed")) == 4
-    assert code_of(reading("chat", {"unreachable": True, "msg": "ssh"})) == 4
-    assert code_of(reading("chat", {})) == 4
-    assert code_of(reading("chat", None), allow=VERDICTS) == 4
+    assert exit_code_of(with_verdict("whole", failed=True, msg="a task file of on_join failed")) == 4
+    assert exit_code_of(reading("chat", {"unreachable": True, "msg": "ssh"})) == 4
+    assert exit_code_of(reading("chat", {})) == 4
+    assert exit_code_of(reading("chat", None), allow=VERDICTS) == 4
 
 
 def test_failure_from_fail_on_keeps_the_exit_code_of_its_verdict() -> None:
     split = with_verdict(
         "split", failed=True, msg="topology 'chat': fail_on: the verdict is split", failed_on=["split"]
     )
-    assert code_of(split) == 2
+    assert exit_code_of(split) == 2
     assert line_of(split).startswith("chat: split: ")
     assert "run failed" not in line_of(split).lower()
 
@@ -100,7 +100,7 @@ def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() 
         reading("chat", result([NAMES[:2], NAMES[2:]])),
         reading("pay", result([], verdict="discovery_failed", status="failed", failed=True, msg="403")),
     ]
-    output = json.loads(document(readings, [], TIME))
+    output = json.loads(check_json(readings, [], TIME))
     assert (output["time"], output["code"]) == (TIME, 4)
     assert output["topologies"]["chat"] == {
         "code": 2,
@@ -115,5 +115,5 @@ def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() 
         "read": TIME,
     }
     assert output["topologies"]["pay"]["desired"] is None
-    assert json.loads(document(readings, ["split", "discovery_failed"], TIME))["code"] == 0
-    assert json.loads(document([], [], TIME)) == {"time": TIME, "code": 0, "topologies": {}}
+    assert json.loads(check_json(readings, ["split", "discovery_failed"], TIME))["code"] == 0
+    assert json.loads(check_json([], [], TIME)) == {"time": TIME, "code": 0, "topologies": {}}

@@ -9,7 +9,7 @@ from itertools import combinations
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import natural
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import natural_sorted
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import words
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from hypothesis import given
@@ -48,7 +48,7 @@ def test_status_follows_the_verdict_or_the_failure(given, expected) -> None:
 def test_late_failure_keeps_the_verdict_and_raises_the_severity() -> None:
     found = status(result([NAMES]), "a task file failed")
     assert (found.label, found.level, found.rank) == ("whole", words.BAD, words.RUN_FAILED.rank)
-    assert "a task file failed" in words.sentence_of(reading("app", result([NAMES]), "a task file failed"))
+    assert "a task file failed" in words.summary_of(reading("app", result([NAMES]), "a task file failed"))
 
 
 def test_failed_discovery_reports_no_undesired_members_or_missing_links() -> None:
@@ -97,11 +97,14 @@ KEYS = st.sampled_from([*result([[]]), "unreachable", "failed", "msg", "events",
 def test_any_malformed_result_has_a_status_and_a_summary(given) -> None:
     read = reading("app", given)
     assert isinstance(words.status_of(read), words.Status)
-    assert words.sentence_of(read)
+    assert words.summary_of(read)
 
 
 def test_names_are_sorted_in_natural_order() -> None:
-    assert natural({"a10", "a9", "a", "a9b", "²", "a\u0663"}) == tuple(
-        sorted(["a", "a9", "a9b", "a10", "a\u0663", "²"], key=natural(["a", "a\u0663", "a9", "a9b", "a10", "²"]).index)
+    assert natural_sorted({"a10", "a9", "a", "a9b", "²", "a\u0663"}) == tuple(
+        sorted(
+            ["a", "a9", "a9b", "a10", "a\u0663", "²"],
+            key=natural_sorted(["a", "a\u0663", "a9", "a9b", "a10", "²"]).index,
+        )
     )
-    assert natural(["x@10.0.0.10", "x@10.0.0.9"]) == ("x@10.0.0.9", "x@10.0.0.10")
+    assert natural_sorted(["x@10.0.0.10", "x@10.0.0.9"]) == ("x@10.0.0.9", "x@10.0.0.10")

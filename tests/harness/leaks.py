@@ -5,7 +5,7 @@
 
 before = Held()
 ...
-before.await_given_back()
+before.wait_until_released()
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _TRACKED_MODULES = (
 )
 
 
-class Held:
+class ResourceSnapshot:
     """A snapshot of the number of threads and sockets, to check later that neither has grown."""
 
     def __init__(self) -> None:
@@ -39,7 +39,7 @@ class Held:
         self.threads = threading.active_count()
         self.sockets = sockets()
 
-    def await_given_back(self) -> None:
+    def wait_until_released(self) -> None:
         """Wait until the thread and socket counts are at most those of the snapshot, or raise AssertionError."""
         self.await_threads()
         wait_until(self._sockets_released, _RELEASE_TIMEOUT, f"no more than {self.sockets} sockets")
