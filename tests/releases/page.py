@@ -59,6 +59,9 @@ A result applies only to the code at that commit: to see what has changed since,
 
 {notes}
 
+etcd 3.6 and 3.7 have not been run. The source code of 3.6.14 and 3.7.1 was read and agrees with what the driver
+assumes, so the driver does not warn about these versions.
+
 Results
 -------
 

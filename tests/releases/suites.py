@@ -89,7 +89,7 @@ SOFTWARE = {
             "replacing dead and live members, quorum, authentication and TLS",
             (
                 f"{_SMOKE}etcd_version_matches_its_package",
-                *(f"tests/system/test_etcd{suffix}.py" for suffix in ("", "_members", "_runs")),
+                *(f"tests/system/test_etcd{suffix}.py" for suffix in ("", "_access", "_members", "_progress", "_runs")),
             ),
         ),
         Software(

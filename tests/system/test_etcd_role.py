@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Members of etcd that a playbook adds, has started by a task file, and gives their vote, in one run."""
+"""One playbook run adds etcd members, starts them with a task file, and promotes them."""
 
 from __future__ import annotations
 
@@ -17,35 +17,35 @@ from tests.harness.ansible.command import Ansible
 from tests.harness.etcd import Member, etcds, hex_ids
 from tests.harness.waiting import wait_until
 
-STARTS = """
-- name: Ask for it
+START_TASKS = """
+- name: Request the start
   ansible.builtin.copy:
     content: "{{ converge_event | to_json }}"
     dest: "{{ topology_directory }}/wanted-{{ converge_event.node }}"
     mode: "0600"
-- name: Wait until it runs
+- name: Wait until the member runs
   ansible.builtin.wait_for:
     path: "{{ topology_directory }}/runs-{{ converge_event.node }}"
     timeout: 60
 """
 
 
-def _starts(newcomer: Member, members: list[Member], directory: Path, over: threading.Event) -> None:
-    """What happens on its host. The member ends with this thread."""
+def _start_on_request(newcomer: Member, members: list[Member], directory: Path, finished: threading.Event) -> None:
+    """Start the member when the task file requests it. Its process ends with this thread."""
     wanted = directory / f"wanted-{newcomer.name}"
     wait_until(wanted.exists, 120, "the task file")
     start = json.loads(wanted.read_text())["start"]
     assert f"{newcomer.name}={newcomer.peer_url}" in start["ETCD_INITIAL_CLUSTER"].split(",")
     running = [member for member in members if f"{member.name}=" in start["ETCD_INITIAL_CLUSTER"]]
     newcomer.start(joins=running)
-    wait_until(newcomer.is_healthy, 60, f"{newcomer.name}, whose log ends with {newcomer.log()}")
+    newcomer.wait_until_healthy()
     (directory / f"runs-{newcomer.name}").touch()
-    over.wait()
+    finished.wait()
 
 
 @pytest.mark.long
-def test_one_run_replaces_two_members(ansible: Ansible, tmp_path: Path) -> None:
-    (tmp_path / "start.yml").write_text(STARTS)
+def test_one_playbook_run_adds_and_promotes_two_members(ansible: Ansible, tmp_path: Path) -> None:
+    (tmp_path / "start.yml").write_text(START_TASKS)
     with etcds(1) as members:
         newcomers = [members.newcomer(), members.newcomer()]
         everyone = [*members, *newcomers]
@@ -57,13 +57,18 @@ def test_one_run_replaces_two_members(ansible: Ansible, tmp_path: Path) -> None:
         }
         file = tmp_path / "kv.cluster.yml"
         file.write_text(yaml.safe_dump({"plugin": "selfheal.cluster.nodes", "topologies": {"kv": topology}}))
-        over = threading.Event()
+        finished = threading.Event()
         for newcomer in newcomers:
-            threading.Thread(target=_starts, args=(newcomer, everyone, tmp_path, over), daemon=True).start()
+            threading.Thread(
+                target=_start_on_request, args=(newcomer, everyone, tmp_path, finished), daemon=True
+            ).start()
+        role = [{"hosts": "topologies", "gather_facts": False, "roles": ["selfheal.cluster.converge"]}]
+        predicted = ansible.playbook(role, "-i", str(file), "--check").ok()
         run = ansible.playbook("selfheal.cluster.converge", "-i", str(file)).ok()
         status = ansible.playbook("selfheal.cluster.status", "-i", str(file), "-v").ok()
         ids = hex_ids(members[0])
-        over.set()
+        finished.set()
+    assert "kv: 1 of 3 nodes in one cluster, 2 unreachable; would add learner kv2, refused 1" in predicted.text
     assert "kv whole 3/3" in " ".join(run.output.split()), run.output
     assert "  kv: promoted kv3" in run.stdout.splitlines()
     listed = re.findall(r"^  (kv\d) +(\w+) +(leader|voter) +running +3\.", status.stdout, re.MULTILINE)
@@ -71,3 +76,20 @@ def test_one_run_replaces_two_members(ansible: Ansible, tmp_path: Path) -> None:
     assert {number for _name, number, _role in listed} == set(ids)
     assert "quorum 2: 1 failure tolerated" in status.stdout
     assert "kv: 3 desired, 3 members, quorum 2" in status.stdout
+
+
+@pytest.mark.long
+def test_summary_of_the_role_names_the_operations(ansible: Ansible, tmp_path: Path) -> None:
+    with etcds(1) as members:
+        topology = {
+            "strategy": "static",
+            "config": {"nodes": [members[0].node, members.newcomer().node]},
+            "driver": "etcd",
+        }
+        file = tmp_path / "kv.cluster.yml"
+        file.write_text(yaml.safe_dump({"plugin": "selfheal.cluster.nodes", "topologies": {"kv": topology}}))
+        role = {"ansible.builtin.include_role": {"name": "selfheal.cluster.converge"}}
+        play = {"hosts": "topologies", "gather_facts": False, "tasks": [role, role]}
+        run = ansible.playbook([play], "-i", str(file)).ok()
+    assert "kv: add learner kv2 (pending), refused 1; now 1 of 2 nodes in one cluster" in run.text
+    assert "kv: no changes, refused 1; now" in run.text

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs of driver ``etcd`` that are killed in the middle, and two at once that know nothing of each other."""
+"""Runs of the etcd driver that are killed halfway, and concurrent runs that share no state directory."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def params(nodes: Sequence[Member]) -> dict[str, Any]:
     return {"topology": "kv", "strategy": "static", "config": wanted, "driver": "etcd", "policy": POLICY}
 
 
-def test_a_run_that_is_killed_after_any_change_is_taken_up_by_the_next(tmp_path: Path) -> None:
+def test_next_run_continues_after_a_run_is_killed_after_any_change(tmp_path: Path) -> None:
     with etcds(3) as members:
         *staying, dead = members
         dead.kill()
@@ -38,7 +38,7 @@ def test_a_run_that_is_killed_after_any_change_is_taken_up_by_the_next(tmp_path:
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
 
 
-def test_two_runs_without_a_common_memory_end_as_one_would(tmp_path: Path) -> None:
+def test_two_runs_without_shared_state_reach_the_same_result_as_one(tmp_path: Path) -> None:
     with etcds(5) as members:
         *staying, one, other = members
         one.kill()

@@ -20,11 +20,9 @@ from tests.harness.dns.faults import faulty_nameserver, records
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, beam, beams, epmd, join
 from tests.harness.erlang.clusters import run_once, topology
 from tests.harness.etcd import etcds, hex_ids
-from tests.harness.etcd_runs import AT_ONCE, heal, refusals
+from tests.harness.etcd_runs import LIVE, heal, refusals
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.waiting import wait_until
-
-PRUNES_LIVE = {**AT_ONCE, "prune_live": True, "drain": True}
 
 
 @contextmanager
@@ -41,7 +39,7 @@ def test_etcd_members_on_one_host_are_added_promoted_and_pruned() -> None:
     with etcds(3, addresses=[host] * 4, ports=[2379, 12379, 22379, 32379]) as members:
         first, second, third = members
 
-        def run(*nodes: Any, policy: dict[str, Any] = PRUNES_LIVE, **options: Any) -> dict[str, Any]:
+        def run(*nodes: Any, policy: dict[str, Any] = LIVE, **options: Any) -> dict[str, Any]:
             return heal(members, config={"nodes": list(nodes)}, policy=policy, **options)
 
         result = run(",".join(member.url for member in members))
@@ -54,11 +52,14 @@ def test_etcd_members_on_one_host_are_added_promoted_and_pruned() -> None:
             assert (result["pruned"], refusals(result)[third.name]) in (([], "other_name"), ([], "unidentified"))
         result = run(third.url, driver_config={"client_port": first.port}, check=True)
         assert refusals(result)[third.name] == "unidentified"
-        assert not run(first.url, second.url, policy={**PRUNES_LIVE, "protect": [f"{third.url}/"]})["pruned"]
+        assert not run(first.url, second.url, policy={**LIVE, "protect": [f"{third.url}/"]})["pruned"]
 
         newcomer = members.newcomer()
         wanted = [member.url for member in (*members, newcomer)]
-        assert "a member uses that host and port" in str(run(*wanted, driver_config={"peer_port": 2380}))
+        for check in (True, False):
+            result = run(*wanted, driver_config={"peer_port": 2380}, check=check)
+            assert (result["changed"], refusals(result)) == (False, {newcomer.endpoint: "peer_url"})
+            assert first.peer_url in str(result["warnings"])
         assert len(hex_ids(first)) == 3
         result = run(*wanted)
         assert refusals(result) == {newcomer.endpoint: "awaiting_start"}
@@ -139,8 +140,11 @@ def test_erlang_uses_the_port_of_a_record_only_without_epmd() -> None:
 
 
 @pytest.mark.long
-def test_password_in_a_url_is_in_no_output(ansible: Ansible) -> None:
-    source = {"strategy": "static", "config": {"nodes": ["https://root:hunter2@127.0.0.1:1"]}}
+@pytest.mark.parametrize(
+    "nodes", [["https://root:hunter2@127.0.0.1:1"], "127.0.0.1:2,https://root:hunter2,hunter2,hunter2@127.0.0.1:1"]
+)
+def test_password_in_a_url_is_in_no_output(ansible: Ansible, nodes: list[str] | str) -> None:
+    source = {"strategy": "static", "config": {"nodes": nodes}}
     tasks = [{"selfheal.cluster.nodes_info": source, "environment": {"AS_ORDINARY_MODULE": "1"}}]
     play = {"hosts": "localhost", "gather_facts": False, "tasks": tasks}
     run = ansible.playbook([play], "-vvv", ANSIBLE_INJECT_INVOCATION="true")

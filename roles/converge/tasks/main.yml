@@ -33,9 +33,18 @@
           {{ {'0': 'no cluster', '1': __converge_joined}[__converge_islands | string] | default('the largest of ' ~ __converge_islands ~ __converge_parts) -}}
           {{ ', ' ~ converge_result.unreachable_nodes | length ~ ' unreachable' if converge_result.unreachable_nodes else '' }}
         __converge_done: >-
-          {{ 'would connect ' if ansible_check_mode else 'connected ' }}{{ converge_result.connected | map(attribute='node') | unique | length }},
-          {{ 'prune ' if ansible_check_mode else 'pruned ' }}{{ converge_result.pruned | map(attribute='node') | unique | length -}}
+          {{ __converge_operations if converge_result.keeps_table else __converge_links -}}
           {{ ', refused ' ~ converge_result.refused | length if converge_result.refused else '' }}
+        # A step that several rounds repeat is shown once, with its last state
+        __converge_operations: >-
+          {% set steps = converge_result.steps -%}
+          {% set names = steps | map(attribute='operation') | map('replace', '_', ' ') | zip(steps | map(attribute='node')) | map('join', ' ') -%}
+          {% for name, state in dict(names | zip(steps | map(attribute='state'))).items() -%}
+          {{ 'would ' if ansible_check_mode else '' }}{{ name }}{{ '' if ansible_check_mode else ' (' ~ state ~ ')' }}{{ '' if loop.last else ', ' }}
+          {%- else %}no changes{% endfor %}
+        __converge_links: >-
+          {{ 'would connect ' if ansible_check_mode else 'connected ' }}{{ converge_result.connected | map(attribute='node') | unique | length }},
+          {{ 'prune ' if ansible_check_mode else 'pruned ' }}{{ converge_result.pruned | map(attribute='node') | unique | length }}
 
   # Hooks also run for the changes that were made before a failure
   always:
