@@ -191,19 +191,24 @@ class SimulatedEtcd(SimulatedTable):
                 server.member_id, server.is_running, member.name = member_id, True, server.name
 
     def apply_remedies(self, message: str) -> Iterator[str]:
-        """The operator knows whose disk is gone, but takes the id from the message."""
+        """The operator knows which members are wiped or unwanted, but takes the id and the action from the message."""
         words = re.findall(r"\w+", message)
-        for member_id in self.members.keys() - {server.member_id for server in self.servers}:
+        for member_id in sorted(self.members.keys() - {server.member_id for server in self.listed}):
             text, lost = f"{member_id:x}", self.driver_config.setdefault("lost", [])
             is_awaited = not self.members[member_id].name and self.members[member_id].peer_url in self._listed_urls()
-            if is_awaited or text not in words:
+            if is_awaited or text not in words or text in lost:
                 continue
-            if "driver_config.lost" in message and text not in lost:
+            if "driver_config.lost" in message:
                 lost.append(text)
                 yield f"add {text} to driver_config.lost"
-            elif f"etcdctl member remove {text}" in message:
-                del self.members[member_id]
+            elif f"etcdctl member remove {text}" in message and self._may_remove(member_id):
+                self._remove(member_id)
                 yield f"etcdctl member remove {text}"
+
+    def _may_remove(self, member_id: int) -> bool:
+        """Return False if etcd would refuse the removal, because the other voters would have no quorum."""
+        running = {server.member_id for server in self._active_voters()}
+        return 2 * len(running - {member_id}) > len(self._voters() - {member_id})
 
     def _listed_urls(self) -> set[str]:
         return set(map(_peer_url, self.listed))
