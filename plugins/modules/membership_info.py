@@ -350,6 +350,22 @@ changing:
   returned: always
   type: str
   sample: process 4711 on control (started at 2026-11-22 14:03 UTC)
+ok_to_stop:
+  description:
+    - Whether each member may stop now, by the rules of M(selfheal.cluster.maintenance). The answers hold for one member
+      at a time. The dictionary is empty if the cluster could not be read.
+    - C(ok) is the answer. C(reasons) lists what blocks a stop, each with a C(reason) code and a C(detail). C(warnings)
+      names what a stop makes unavailable. C(maintenance_until) is when the member's maintenance expires, or V(none).
+  returned: always
+  type: dict
+  sample:
+    kv1:
+      ok: false
+      reasons:
+        - reason: no_quorum
+          detail: "without kv1, 1 of 3 voters would run, and the quorum is 2. Down or behind: kv3"
+      warnings: []
+      maintenance_until: null
 story:
   description:
     - The explanation of O(node). It checks each condition for membership, in the order in which a joining node must

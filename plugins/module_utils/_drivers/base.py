@@ -41,6 +41,7 @@ from .._model.nodes import Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome
 from .._model.plan import Action, Stage
+from .._model.readiness import Readiness
 from .._rules.base import Rules
 
 Report = Callable[[Action, Outcome], None]
@@ -103,6 +104,24 @@ class Driver:
         A prune must be verified on the remaining members. For links, a stage has either only prunes or only connects.
         """
         raise NotImplementedError
+
+    async def read_readiness(self, observation: Observation) -> Readiness:
+        """Read what the rules need, beyond the observation just made, to decide whether a member may stop.
+
+        It changes nothing and never raises: a failure is ``Readiness.problem``. The default suits a mesh.
+        """
+        return Readiness()
+
+    async def hand_over(self, member: str) -> None:
+        """Move the work off a member of ``Readiness.active``, such as its leadership or its clients.
+
+        The caller repeats the call until the member is no longer active, and an interruption waits for its end.
+
+        :raises ClusterError: the hand-over failed. An ``OSError`` or ``ValueError`` means the same.
+        """
+
+    async def undo_hand_over(self, member: str) -> None:
+        """Let a member of ``Readiness.drained`` serve again. It is repeated, and fails, like :meth:`hand_over`."""
 
     async def close(self) -> None:
         """Close every connection. Safe to call twice."""

@@ -44,6 +44,7 @@ class Reason(_Code):
     DRAIN = "drain"
     EMPTY = "empty"
     LAST_COPY = "last_copy"
+    MAINTENANCE = "maintenance"
     MAX_PRUNE = "max_prune"
     MIN_NODES = "min_nodes"
     MIN_TOLERANCE = "min_tolerance"

@@ -189,6 +189,20 @@ class NodeExplanation(TypedDict):
     lines: List[ExplanationLine]
 
 
+class StopReason(TypedDict):
+    reason: str
+    detail: str
+
+
+class OkToStop(TypedDict):
+    """One member in the result key ``ok_to_stop``. ``maintenance_until``: when its record expires, if it has one."""
+
+    ok: bool
+    reasons: List[StopReason]
+    warnings: List[str]
+    maintenance_until: Optional[str]
+
+
 class InfoResult(CommonResult):
     """The result of ``membership_info``."""
 
@@ -196,6 +210,7 @@ class InfoResult(CommonResult):
     plan: List[PlannedAction]
     changes: Sequence[Change]
     changing: Optional[str]
+    ok_to_stop: Mapping[str, OkToStop]
 
 
 class MembershipResult(CommonResult):

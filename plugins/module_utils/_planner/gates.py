@@ -26,12 +26,16 @@ class Gates:
     ``pending_change``: the description of an earlier change that may still take effect.
     ``recent_connects``: how often each node was connected within REJOIN_WINDOW.
     ``new_cluster``: why the observed cluster must not replace the cluster that earlier runs saw.
+    ``maintenance``: a message for each member in maintenance. Such a member is never pruned.
+    ``table_maintenance``: the message of a maintenance that blocks all changes to a member table.
     """
 
     paused: Optional[str] = None
     pending_change: Optional[str] = None
     recent_connects: Mapping[str, int] = field(default_factory=dict)
     new_cluster: Optional[str] = None
+    maintenance: Mapping[str, str] = field(default_factory=dict)
+    table_maintenance: Optional[str] = None
 
     def check(self, action: Action) -> Action:
         """Return the action, or its refusal if a gate is closed."""
@@ -39,6 +43,8 @@ class Gates:
             return action
         if self.paused:
             return Action(REFUSE, action.node, Reason.PAUSED, refused=action.kind, detail=self.paused)
+        if self.table_maintenance:
+            return Action(REFUSE, action.node, Reason.MAINTENANCE, refused=action.kind, detail=self.table_maintenance)
         if self.new_cluster:
             return Action(REFUSE, action.node, Reason.NEW_CLUSTER, refused=action.kind, detail=_NOT_THE_KNOWN_CLUSTER)
         if self.pending_change:

@@ -41,7 +41,9 @@ def plan(
         raise ValueError("cannot plan from a failed discovery")
     policy = policy.for_discovery(discovery)
     members = _relevant_nodes(discovery, observation, policy)
-    prunes = tuple(prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence))
+    prunes = tuple(
+        prune_actions(discovery, observation, policy, rules, earlier, recently_pruned, absence, gates.maintenance)
+    )
     leaving = frozenset(action.node for action in prunes if action.kind == PRUNE)
     # Every member of a table takes part in its votes, whatever the scope.
     staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving

@@ -31,6 +31,7 @@ def prune_actions(
     earlier: Sequence[Discovery],
     recently_pruned: frozenset[str],
     absence: Absence,
+    maintenance: Mapping[str, str],
 ) -> Iterator[Action]:
     """Yield the decision for each undesired member that is linked to a desired node, ordered by name."""
     candidates = []
@@ -39,6 +40,7 @@ def prune_actions(
     for name in sorted(undesired_members(discovery, observation)):
         verdict = (
             _kept_as_exempt(name, observation, policy)
+            or (_refuse(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
             or _refused_by_source(observation.listed_as(name, absence.known), name, discovery, policy, absence)
             or _refused_individually(name, discovery, observation, policy, rules, other_names, unmatched)
             or _refused_until_absent(name, observation, policy, absence)

@@ -24,6 +24,8 @@ from .._planner.gates import Gates
 from .._planner.plan import plan
 from .._planner.prune import prune_candidates
 from .._results.record import RunRecord
+from .._rules.stopping import StopRules
+from .._state.clock import iso_time
 from .._state.directory import StateError
 from .._state.topology_state import TopologyState
 from .._strategies.registry import options_of
@@ -86,6 +88,7 @@ class Reconciler:
         self.driver.start_run()
         try:
             await self._reconcile(Mode.INSPECT)
+            await self._decide_stops()
         finally:
             self.record.past_changes = self._state.run_log.changes()
             with suppress(StateError):
@@ -198,11 +201,14 @@ class Reconciler:
         """Call the planner. A draft ignores repeated connects, because it decides what is worth waiting for."""
         state = self._state
         observation = observation.with_added_members(state.table.added_members)
+        maintenance = state.maintenance.descriptions(observation.member_table)
         gates = Gates(
             paused=state.pause.reason(),
             pending_change=state.table.pending_change(self._is_settled_in(observation)),
             recent_connects=self._executor.recent_connects() if is_final else {},
             new_cluster=state.cluster.mismatch(observation.member_table),
+            maintenance=maintenance,
+            table_maintenance=min(maintenance.values(), default=None) if self.driver.rules.keeps_table else None,
         )
         pruned, absence = state.prune_budget.spent(), state.absence.evidence(state.claims.found)
         planned = plan(discovery, observation, self._policy, self.driver.rules, earlier, pruned, absence, gates)
@@ -311,6 +317,18 @@ class Reconciler:
             self._state.table.record_added(observation.member_table, lambda entry: entry.name in pending, is_over)
             self._state.cluster.record(observation.member_table, may_replace=True)
         return self._decide(discovery, earlier, observation).plan
+
+    async def _decide_stops(self) -> None:
+        """Record for each member of the last observation whether it may stop."""
+        discovery, observation, records = self.record.discovery, self.record.observation, self._state.maintenance
+        if not discovery:
+            return
+        readiness = await self.driver.read_readiness(observation)
+        policy, table = self._policy.for_discovery(discovery), observation.member_table
+        pending = self._state.table.pending_change(self._is_settled_in(observation))
+        rules = StopRules(discovery.names, observation, readiness, policy, records.descriptions(table), pending)
+        expiries = {name: iso_time(record.until) for name, record in records.active(table).items()}
+        self.record.record_stops({name: rules.may_stop(name) for name in sorted(rules.members)}, expiries)
 
     def _report_state(self) -> None:
         self.record.state_summary = self._state.summary(self.record.members)

@@ -26,6 +26,7 @@ from .._model.results import (
     Link,
     MemberResult,
     MembershipResult,
+    OkToStop,
     PlannedAction,
     RunEvent,
     StateSummary,
@@ -35,6 +36,7 @@ from .._model.results import (
 )
 from .._planner.verdict import verdicts
 from .._rules.base import Rules
+from .._rules.stopping import StopDecision
 from .causes import abbreviate_names, causes
 from .diagram import mesh_diagram, table_diagram
 from .events import Emit, Events, utc_now
@@ -98,6 +100,7 @@ class RunRecord:
         self.state_summary: StateSummary = {"folder": None, "missing": {}, "paused": None, "changed": None}
         self.past_changes: Sequence[Change] = ()
         self.lock_holder: Optional[str] = None
+        self._ok_to_stop: dict[str, OkToStop] = {}
         self._connected: list[Action] = []
         self._pruned: list[Action] = []
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
@@ -123,6 +126,18 @@ class RunRecord:
             self._before = self._picture(observation)
         if self._verdict_before is None:
             self._verdict_before = self.verdict
+
+    def record_stops(self, decisions: Mapping[str, StopDecision], expiries: Mapping[str, str]) -> None:
+        """Record whether each member may stop. ``expiries``: when the record of each member in maintenance expires."""
+        self._ok_to_stop = {
+            name: {
+                "ok": not decision.obstacles,
+                "reasons": [{"reason": one.reason.value, "detail": one.detail} for one in decision.obstacles],
+                "warnings": list(decision.warnings),
+                "maintenance_until": expiries.get(name),
+            }
+            for name, decision in decisions.items()
+        }
 
     def warn(self, text: str) -> None:
         if text not in self._warnings:
@@ -230,6 +245,7 @@ class RunRecord:
             "plan": actions,
             "changes": self.past_changes,
             "changing": self.lock_holder,
+            "ok_to_stop": self._ok_to_stop,
         }
 
     def membership_result(self) -> MembershipResult:

@@ -17,6 +17,7 @@ from .._planner.evidence import CacheDetector
 from .._strategies.registry import options_of
 from .claims import update_own_claims
 from .clock import iso_time, utc
+from .maintenance import listed_in_maintenance
 from .schema import State
 from .store import StateStore
 
@@ -48,7 +49,8 @@ class AbsenceTracker:
             state.left = {name: at for name, at in state.left.items() if name not in discovery.names}
             proves_absence = discovery.status == COMPLETE and self._count(discovery, state, now.seconds)
             cross_checked = attempt > 0 or not self._has_cross_check
-            update_own_claims(state, discovery, self._policy, gap if proves_absence else None, cross_checked)
+            kept = replace(discovery, still_running=discovery.still_running | listed_in_maintenance(state, now.wall))
+            update_own_claims(state, kept, self._policy, gap if proves_absence else None, cross_checked)
 
         self._store.update(change, now)
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
@@ -69,6 +71,8 @@ class AbsenceTracker:
             frozenset(observation.listed_as(name, state.known) for name in names)
             for names in (observation.members, observation.alive)
         )
+        if state.maintenance:
+            members -= listed_in_maintenance(state, self._store.clock().wall)  # so their absence is not counted
         if state.polls.missing or members - state.polls.listed:
             self._store.update(
                 lambda state: self._absences(state).record_members(members, alive, self._last_discovery_counted)

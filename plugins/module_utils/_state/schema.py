@@ -40,6 +40,18 @@ class Pause(NamedTuple):
     by: str = ""
 
 
+class Maintenance(NamedTuple):
+    """The record of a member in maintenance, which expires at the Unix time ``until``.
+
+    ``id``: the member's id in a member table. ``called``: the name that the user gave. ``holder``: the play's process.
+    """
+
+    until: float
+    id: str = ""
+    called: str = ""
+    holder: str = ""
+
+
 class Intent(NamedTuple):
     """A change to a member table that was started and may still take effect.
 
@@ -95,6 +107,7 @@ class State:
     ``ran``: the time of the last run, whatever its outcome.
     ``began``: the time of the first run, or None if an older version of the collection created the file.
     ``cluster``: the cluster that the topology manages, if its driver can create one.
+    ``maintenance``: the records of the members in maintenance, by name. Their times are Unix times.
     """
 
     topology: str = ""
@@ -114,6 +127,7 @@ class State:
     unlisted: Dict[str, Unlisted] = field(default_factory=dict)
     began: Optional[float] = None
     cluster: Optional[KnownCluster] = None
+    maintenance: Dict[str, Maintenance] = field(default_factory=dict)
 
     def reset_polls(self) -> None:
         """Reset all absence counts, but keep the finding that the source returns samples."""
@@ -176,6 +190,7 @@ def encoded(state: State, now: Moment) -> bytes:
         "unlisted": state.unlisted,
         "began": None if state.began is None else ago(state.began),
         "cluster": state.cluster,
+        "maintenance": state.maintenance,
     }
     return json.dumps(content, separators=(",", ":")).encode()
 
@@ -234,6 +249,10 @@ def _decode_state(found: Mapping[str, Any], now: Moment) -> State:
         },
         None if began is None else at(began),
         _decode_cluster(found),
+        {
+            str(name): Maintenance(_decode_number(until), str(member_id), str(called), str(holder))
+            for name, (until, member_id, called, holder) in found.get("maintenance", {}).items()
+        },
     )
 
 

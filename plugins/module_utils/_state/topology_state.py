@@ -17,6 +17,7 @@ from .directory import StateError, folder_of
 from .intents import TableState
 from .known_cluster import ClusterIdentity
 from .lock import ClusterLock
+from .maintenance import MaintenanceRecords
 from .pause import PauseSwitch
 from .prune_budget import PruneBudget
 from .run_log import RunLog
@@ -57,6 +58,7 @@ class TopologyState:
         self.absence = AbsenceTracker(self.store, topology)
         self.claims = ForeignClaims(folder, backend.claims, backend.clock, self.warn)
         self.pause = PauseSwitch(self.store, topology.paused_until)
+        self.maintenance = MaintenanceRecords(self.store)
         self.prune_budget = PruneBudget(self.store)
         self.run_log = RunLog(self.store)
         self.table = TableState(self.store)

@@ -159,6 +159,7 @@ REASONS: dict[str, str] = {
     Reason.EMPTY: "the source lists no nodes, which may be a fault in the source",
     Reason.ISLAND: "the node is outside the largest island of the cluster",
     Reason.LAST_COPY: "the member holds the only replica of some data, which would be lost",
+    Reason.MAINTENANCE: "a member is in maintenance",
     Reason.MAX_PRUNE: "more members would be removed than policy.max_prune allows, so none is removed",
     Reason.MIN_NODES: "fewer members would remain than policy.min_nodes requires, so none is removed",
     Reason.MIN_TOLERANCE: "the cluster would tolerate fewer failures than policy.min_tolerance requires",

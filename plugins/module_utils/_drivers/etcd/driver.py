@@ -13,9 +13,11 @@ from typing import Mapping, Optional, Sequence, Union
 from ..._model.errors import OptionError, UnreachableError
 from ..._model.member_table import MemberTable
 from ..._model.nodes import Node
+from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology, count, port, seconds
 from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
+from ..._model.readiness import Readiness
 from ..._model.reasons import Operation
 from ..._rules.tables.voting import Table
 from ..base import Phase, Report
@@ -27,6 +29,7 @@ from .changes import add, classify, promote, remove, transfer_leadership, update
 from .connection import ANSWER, CONNECTION
 from .gateway import Refused
 from .layout import HttpPort, Layout
+from .maintenance import hand_over, readiness_of
 from .members import EtcdMembers, Place
 from .ports import check_nodes, check_peer_addresses
 from .table_builder import MemberStatus, Snapshot, annotated
@@ -155,6 +158,14 @@ class EtcdDriver(TableDriver[MemberStatus]):
                 report(action, held_back)
         else:
             await super().perform(stage, desired, report)
+
+    async def read_readiness(self, observation: Observation) -> Readiness:
+        return readiness_of(observation.member_table)
+
+    async def hand_over(self, member: str) -> None:
+        node = self.responding_node(member)
+        if node and self.table:
+            await hand_over(self._etcd, node, self.table)
 
     async def close(self) -> None:
         self._etcd.close()

@@ -1,0 +1,422 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Puts one member into maintenance, or takes it out. Both poll the cluster until it is safe, and can be repeated.
+
+The record is written before the hand-over, and deleted after the member is back. So after an interruption at any point,
+the record covers whatever was changed, and the next call continues.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+from typing import Any, Awaitable, Callable, NamedTuple, Optional, Sequence, cast
+
+from .._drivers.base import Driver
+from .._drivers.common.atomic import atomic
+from .._drivers.registry import driver_for
+from .._io.threads import to_thread
+from .._model.errors import ClusterError, OptionError, RoundAborted
+from .._model.nodes import FAILED, Discovery
+from .._model.observation import Observation
+from .._model.options import Topology
+from .._model.outcomes import Done
+from .._model.plan import CONNECT, PRUNE, Action, Plan
+from .._model.readiness import Readiness
+from .._model.reasons import Reason
+from .._model.results import ModuleResult
+from .._planner.gates import Gates
+from .._planner.plan import plan
+from .._results.causes import abbreviate_names
+from .._results.events import Emit, run_event, with_time
+from .._results.node_explanation import matching_nodes
+from .._results.record import RunRecord
+from .._rules.base import Obstacle
+from .._rules.stopping import StopRules
+from .._state.clock import iso_time
+from .._state.maintenance import running_process
+from .._state.schema import Maintenance
+from .._state.topology_state import TopologyState
+from .._strategies.registry import discover
+from .debug_log import log_discovery, log_observation
+from .executor import Executor, Outcomes
+from .runs import run_to_result
+from .signals import interruptible
+
+_POLL = 0.5
+_DISCOVERY_INTERVAL = 2.0
+"""Seconds for which a discovery is reused. A member may come back at another address."""
+_PROGRESS_INTERVALS = (1.0, 5.0, 30.0)
+"""Seconds before the first progress line, before a line with a new cause, and before a repeated line."""
+_GOOD_POLLS = 2
+"""The consecutive polls in which a member must be back. One poll could catch it just before it stops."""
+_FORCED_WAIT = 5.0
+"""Seconds for which a forced end of maintenance waits for its own change to show."""
+
+log = logging.getLogger(__name__)
+
+
+class MaintenanceRequest(NamedTuple):
+    """The options of the module ``maintenance``, with durations in seconds."""
+
+    node: str
+    is_present: bool
+    wait_timeout: float = 600.0
+    expires_after: float = 3600.0
+    force: bool = False
+    holder: str = ""
+    check_mode: bool = False
+
+
+class _Poll(NamedTuple):
+    """One reading of the cluster. ``name``: the member's name in it. ``record``: the member's record, if it has one."""
+
+    name: str
+    discovery: Discovery
+    observation: Observation
+    readiness: Readiness
+    rules: StopRules
+    record: Optional[Maintenance]
+
+    @property
+    def member_id(self) -> str:
+        table = self.observation.member_table
+        if table and self.name in table.by_name:
+            return table.by_name[self.name].id
+        return self.record.id if self.record else ""
+
+
+def maintain(topology: Topology, request: MaintenanceRequest, state: TopologyState, emit: Emit) -> ModuleResult:
+    """Begin or end the maintenance of a member, and return the result of the module ``maintenance``.
+
+    :raises OptionError: ``node`` does not match exactly one member.
+    :raises RoundError: the discovery failed, the wait timed out, or the run was interrupted.
+    """
+    driver = driver_for(topology)
+    run = MaintenanceRun(
+        topology, request, driver, state, lambda: to_thread(lambda: discover(topology.source, 0)), emit
+    )
+
+    async def main() -> None:
+        task = asyncio.ensure_future(run.run())
+        try:
+            with interruptible(task):
+                await task
+        finally:
+            await driver.close()
+
+    return run_to_result(main, run.result)
+
+
+class MaintenanceRun:
+    """One call of the module ``maintenance``.
+
+    :param poll_source: queries the source.
+    :param emit: receives the progress of a wait.
+    """
+
+    def __init__(
+        self,
+        topology: Topology,
+        request: MaintenanceRequest,
+        driver: Driver,
+        state: TopologyState,
+        poll_source: Callable[[], Awaitable[Discovery]],
+        emit: Emit,
+    ) -> None:
+        self._topology = topology
+        self._request = request
+        self._driver = driver
+        self._state = state
+        self._poll_source = poll_source
+        self._emit = emit
+        self._executor = Executor(driver, state)
+        self._discovery: Optional[Discovery] = None
+        self._discovered_at = -math.inf
+        self._last: Optional[_Poll] = None
+        self._start = self._waited = 0.0
+        self._progress = (0.0, "")
+        self._obstacles: Sequence[Obstacle] = ()
+        self._operations: list[str] = []
+        self._warnings = list(topology.warnings)
+
+    async def run(self) -> None:
+        self._start = _now()
+        if not self._state.folder:
+            self._warnings.append(
+                "there is no state directory, so other runs do not see this maintenance. Name the topology, or set "
+                "the option memory to a directory"
+            )
+        try:
+            await (self._begin() if self._request.is_present else self._end())
+        finally:
+            self._state.lock.release()
+            self._waited = _now() - self._start
+
+    def result(self) -> ModuleResult:
+        last = self._last
+        record = self._state.maintenance.active(last.observation.member_table).get(last.name) if last else None
+        values: dict[str, Any] = {
+            "changed": bool(self._operations),
+            "node": last.name if last else None,
+            "operations": self._operations,
+            "waited": round(self._waited, 1),
+            "until": iso_time(record.until) if record else None,
+            "reasons": [{"reason": one.reason.value, "detail": one.detail} for one in self._obstacles],
+        }
+        warnings = dict.fromkeys((*self._warnings, *self._state.problems))
+        return ModuleResult(values, [f"topology {self._topology.name!r}: {text}" for text in warnings])
+
+    async def _begin(self) -> None:
+        """Wait until the member may stop, record it, hand over, and verify that it still may stop."""
+        request = self._request
+        is_recorded, problem = False, ""
+        while True:
+            poll = await self._read()
+            obstacles = self._stop_obstacles(poll)
+            if not (obstacles or is_recorded or request.check_mode):
+                poll, obstacles = await self._lock(poll)
+            if not (obstacles or is_recorded):
+                self._record(poll)
+                is_recorded = True
+            self._state.lock.release()
+            if not obstacles and poll.name in poll.readiness.active:
+                is_first = "hand_over" not in self._operations
+                problem = await self._change("hand_over", self._driver.hand_over, poll.name)
+                if is_first and not (problem or request.check_mode):
+                    continue
+                if problem or not request.check_mode:
+                    detail = f"{poll.name} has not handed over: {problem or 'the cluster does not show it yet'}"
+                    obstacles = self._unless_forced([Obstacle(Reason.CHANGING, detail)])
+            self._obstacles = obstacles
+            if not obstacles:
+                self._warnings += poll.rules.may_stop(poll.name).warnings
+                return
+            if not await self._wait(f"{poll.name} may not stop yet"):
+                raise self._timeout(f"{poll.name} may not stop", await self._roll_back(poll))
+
+    async def _end(self) -> None:
+        """Undo the hand-over as soon as the member responds, wait until it is back, and delete the record."""
+        request = self._request
+        good_polls = 0
+        while True:
+            poll = await self._read()
+            obstacles = self._held_by_other_play(poll)
+            if request.force or not obstacles:
+                why = await self._bring_back(poll)
+                obstacles += [Obstacle(Reason.CHANGING, why)] if why else []
+            self._obstacles = obstacles
+            good_polls = 0 if obstacles else good_polls + 1
+            if good_polls >= (1 if request.check_mode else _GOOD_POLLS):
+                break
+            if not obstacles:
+                await asyncio.sleep(_POLL)
+            elif request.force and not (self._operations and _now() - self._start < _FORCED_WAIT):
+                self._warnings.append(f"force: {poll.name} leaves maintenance although {_text(obstacles)}")
+                self._obstacles = ()
+                break
+            elif not await self._wait(f"{poll.name} is not back yet"):
+                consequence = "It stays in maintenance. Repair it and run again, or end its maintenance with force"
+                raise self._timeout(f"{poll.name} is not back", consequence if poll.record else "")
+        if poll.record:
+            if not request.check_mode:
+                self._state.maintenance.set(poll.name, poll.member_id, None)
+            self._operations.append("clear")
+
+    async def _read(self) -> _Poll:
+        self._state.lock.mark()
+        # The records are read first: one that is deleted during the observation must still count.
+        self._state.maintenance.reread()
+        discovery = await self._discover()
+        policy = self._topology.policy.for_discovery(discovery)
+        self._driver.start_run()  # so that a member that has timed out is queried again
+        observation = await self._driver.observe(discovery.nodes, policy.in_scope)
+        log_observation(observation)
+        table, records = observation.member_table, self._state.maintenance
+        readiness = await self._driver.read_readiness(observation)
+        pending = self._state.table.pending_change(lambda member: self._driver.rules.is_settled(member, observation))
+        rules = StopRules(discovery.names, observation, readiness, policy, records.descriptions(table), pending)
+        name = self._member_name(discovery, observation, rules)
+        self._last = _Poll(name, discovery, observation, readiness, rules, records.active(table).get(name))
+        return self._last
+
+    async def _discover(self) -> Discovery:
+        """Return a recent discovery. Once one has succeeded, a failure of the source does not end the wait."""
+        if _now() - self._discovered_at >= _DISCOVERY_INTERVAL:
+            found = await self._poll_source()
+            log_discovery(found)
+            self._discovered_at = _now()
+            if found.nodes and found.status != FAILED:
+                self._discovery = found
+            elif not self._discovery:
+                cause = (
+                    f"discovery failed: {'; '.join(found.reasons)}" if found.reasons else "the source lists no nodes"
+                )
+                raise RoundAborted(f"{cause}. Nothing was changed")
+        assert self._discovery  # noqa: S101 - the first discovery has set it, or raised
+        return self._discovery
+
+    def _member_name(self, discovery: Discovery, observation: Observation, rules: StopRules) -> str:
+        """Return the current name of the member that ``node`` means.
+
+        :raises OptionError: at the first poll, ``node`` does not match exactly one member.
+        """
+        table, query = observation.member_table, self._request.node
+        if self._last:
+            names = {entry.id: entry.name for entry in table.entries} if table else {}
+            return names.get(self._last.member_id, self._last.name)
+        records = self._state.maintenance.active(table)
+        # A source may drop a member while it is stopped. Then only its record still has its names.
+        found = [name for name, record in records.items() if query in (name, record.called)] or matching_nodes(
+            query, discovery, observation
+        )
+        if not found:
+            raise OptionError("node", f"{query!r} matches no member. The members are {abbreviate_names(rules.members)}")
+        if len(found) > 1:
+            raise OptionError("node", f"{query!r} matches {abbreviate_names(found)}. Use one of these names")
+        name = found[0]
+        if name not in rules.members and name not in records:
+            raise OptionError("node", f"{name} is not a member. The members are {abbreviate_names(rules.members)}")
+        return name
+
+    def _stop_obstacles(self, poll: _Poll) -> list[Obstacle]:
+        return self._held_by_other_play(poll) + self._unless_forced(list(poll.rules.may_stop(poll.name).obstacles))
+
+    def _unless_forced(self, obstacles: list[Obstacle]) -> list[Obstacle]:
+        """Turn the obstacles into warnings if ``force`` is set. The maintenance of another member still blocks."""
+        if not self._request.force:
+            return obstacles
+        waived = [one for one in obstacles if one.reason != Reason.MAINTENANCE]
+        self._warnings += [f"force: the stop is not safe: {one.detail}" for one in waived]
+        return [one for one in obstacles if one not in waived]
+
+    def _held_by_other_play(self, poll: _Poll) -> list[Obstacle]:
+        """Keep two plays off one member. The first to finish would go on to the next while the other stops this one."""
+        holder = poll.record.holder if poll.record else ""
+        pid = running_process(holder) if holder != self._request.holder else None
+        detail = f"another play (process {pid}) has {poll.name} in maintenance"
+        return [Obstacle(Reason.MAINTENANCE, detail)] if pid else []
+
+    async def _lock(self, poll: _Poll) -> tuple[_Poll, list[Obstacle]]:
+        """Acquire the cluster lock, and decide again if another run may have changed the cluster since the poll."""
+        holder = await self._state.lock.acquire(_POLL)
+        if holder:
+            return poll, [Obstacle(Reason.CHANGING, f"{holder} is changing this cluster")]
+        if self._state.lock.was_contended:
+            poll = await self._read()
+        return poll, self._stop_obstacles(poll)
+
+    def _record(self, poll: _Poll) -> None:
+        """Store the record, or renew the one that exists."""
+        request = self._request
+        if not request.check_mode:
+            until = self._state.store.clock().wall + request.expires_after
+            record = Maintenance(until, poll.member_id, request.node, request.holder)
+            self._state.maintenance.set(poll.name, poll.member_id, record)
+        if not poll.record and self._state.folder:
+            self._operations.append("record")
+
+    async def _change(self, operation: str, change: Callable[[str], Awaitable[None]], name: str) -> str:
+        """Have the driver make a change that an interruption waits for. Return the problem, or an empty string."""
+        if operation not in self._operations:
+            self._operations.append(operation)
+        if self._request.check_mode:
+            return ""
+        log.debug("%s %s", operation, name)
+        try:
+            await atomic(lambda: change(name))
+        except (ClusterError, OSError, ValueError) as error:
+            return str(error)
+        return ""
+
+    async def _roll_back(self, poll: _Poll) -> str:
+        """Undo what this call has changed, unless an earlier call began the maintenance. Describe what remains."""
+        if poll.record and "record" not in self._operations and self._state.folder:
+            return "It stays in maintenance"
+        if "hand_over" in self._operations:
+            problem = await self._change("undo_hand_over", self._driver.undo_hand_over, poll.name)
+            if problem:
+                return f"It stays in maintenance, because its hand-over could not be undone: {problem}"
+        if "record" in self._operations:
+            self._state.maintenance.set(poll.name, poll.member_id, None)
+        self._operations.clear()
+        return "Nothing was changed"
+
+    async def _bring_back(self, poll: _Poll) -> str:
+        """Undo the hand-over, or connect the node of a mesh. Return what the member still lacks."""
+        why = poll.rules.why_not_back(poll.name)
+        if poll.name in poll.readiness.drained:
+            problem = await self._change("undo_hand_over", self._driver.undo_hand_over, poll.name)
+            return "" if self._request.check_mode else f"{why}{problem and f': {problem}'}"
+        if self._driver.rules.keeps_table or poll.name not in poll.observation.views:
+            return why
+        return await self._connect(poll, why)
+
+    async def _connect(self, poll: _Poll, why: str) -> str:
+        """Make the planner's connects that link this node to running nodes. Return what it still lacks."""
+        nodes, in_scope = poll.discovery.nodes, self._topology.policy.for_discovery(poll.discovery).in_scope
+
+        def is_settled(observation: Observation) -> bool:
+            return not any(action.rejoin for action in self._actions_for(poll, observation))
+
+        observation = poll.observation
+        if not is_settled(observation):  # a mesh that is completing itself must not be torn by a rejoin
+            observation = await self._driver.settle(nodes, in_scope, is_settled)
+        actions = self._actions_for(poll, observation)
+        connects = tuple(action for action in actions if action.kind == CONNECT)
+        if not connects:
+            return ": ".join([why, *(action.detail for action in actions[:1])]) if why else ""
+        if "connect" not in self._operations:
+            self._operations.append("connect")
+        if self._request.check_mode:
+            return ""
+        record, outcomes = RunRecord(self._topology.name, False), cast(Outcomes, {})
+        if not await self._state.lock.acquire(_POLL) and not self._state.lock.was_contended:
+            planned = Plan(connects, order=self._driver.rules.stages)
+            outcomes = await self._executor.apply(planned, nodes, record, lambda: self._driver.observe(nodes, in_scope))
+        self._state.lock.release()
+        failures = [outcome.reason for outcome in outcomes.values() if not isinstance(outcome, Done)]
+        return ": ".join([why or "it lacks links to other nodes", *failures[:1]])
+
+    def _actions_for(self, poll: _Poll, observation: Observation) -> list[Action]:
+        """Return the planner's decisions on the links between this node and the nodes that respond."""
+        gates = Gates(paused=self._state.pause.reason(), recent_connects=self._executor.recent_connects())
+        planned = plan(poll.discovery, observation, self._topology.policy, self._driver.rules, gates=gates)
+        return [
+            action
+            for action in planned.actions
+            if poll.name in (action.node, action.observer)
+            and action.node in observation.views
+            and PRUNE not in (action.kind, action.refused)
+        ]
+
+    async def _wait(self, subject: str) -> bool:
+        """Show the obstacles and sleep until the next poll. Return False if the time is over, or in check mode."""
+        waited, text = _now() - self._start, _text(self._obstacles)
+        log.debug("%s: %s", subject, text)
+        if self._request.check_mode or waited >= self._request.wait_timeout:
+            return False
+        shown_at, shown = self._progress
+        first, new, repeated = _PROGRESS_INTERVALS
+        if waited - shown_at >= (first if not shown else new if text != shown else repeated):
+            self._progress = (waited, text)
+            reason = f"{subject} ({waited:.0f} s of {self._request.wait_timeout:g} s): {text}"
+            self._emit(with_time(run_event("waiting", None, reason)))
+        await asyncio.sleep(_POLL)
+        return True
+
+    def _timeout(self, subject: str, consequence: str) -> RoundAborted:
+        seconds, causes = f"{self._request.wait_timeout:g} s (wait_timeout)", _text(self._obstacles)
+        if self._request.check_mode:
+            return RoundAborted(f"{subject} now: {causes}. A real run would wait for up to {seconds}")
+        return RoundAborted(". ".join(filter(None, (f"{subject} after {seconds}: {causes}", consequence))))
+
+
+def _now() -> float:
+    return asyncio.get_running_loop().time()
+
+
+def _text(obstacles: Sequence[Obstacle]) -> str:
+    return "; ".join(one.detail.rstrip(".") for one in obstacles)

@@ -1,0 +1,235 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rules of maintenance: whether a member may stop now, and whether it is back after a stop.
+
+Only members that have just responded count as running. A member counts as down only with evidence, because a member
+that the controller cannot reach may still be part of the quorum.
+"""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence
+
+from .._model.graph import islands
+from .._model.member_table import DEAD, RUNS, UNSTARTED, MemberTable, quorum_of
+from .._model.observation import Observation
+from .._model.policy import Policy
+from .._model.readiness import Readiness, ReplicaGroup
+from .._model.reasons import Reason
+from .base import Obstacle
+
+_MAX_NAMES = 3
+_NEVER_SAFE = "A stop can never be safe with so few: add more, or accept the outage with force"
+
+
+class StopDecision(NamedTuple):
+    """Whether a member may stop. It may if there are no ``obstacles``. ``warnings`` name the outages of a stop."""
+
+    obstacles: tuple[Obstacle, ...] = ()
+    warnings: tuple[str, ...] = ()
+
+
+class StopRules:
+    """The decisions about the members of one observation.
+
+    :param desired: the nodes that the source lists.
+    :param in_maintenance: a description of the maintenance of each member that has a record.
+    :param pending_change: a description of an earlier change to the table that may still take effect.
+    """
+
+    def __init__(
+        self,
+        desired: frozenset[str],
+        observation: Observation,
+        readiness: Readiness,
+        policy: Policy,
+        in_maintenance: Mapping[str, str],
+        pending_change: Optional[str] = None,
+    ) -> None:
+        self._desired = desired
+        self._observation = observation
+        self._table = observation.member_table
+        self._readiness = readiness
+        self._policy = policy
+        self._in_maintenance = in_maintenance
+        self._pending_change = pending_change
+
+    @cached_property
+    def members(self) -> frozenset[str]:
+        """The members of the table, or the desired and in-scope nodes of a mesh."""
+        if self._table:
+            return frozenset(self._table.by_name)
+        return self._desired.union(filter(self._policy.in_scope, self._observation.members - self._desired))
+
+    def is_down(self, name: str) -> bool:
+        """Return True if there is evidence that the member takes no part in the cluster."""
+        observation, table = self._observation, self._table
+        entry = table.by_name.get(name) if table else None
+        if entry and entry.state in (RUNS, DEAD, UNSTARTED):
+            return entry.state != RUNS
+        if name in observation.views or not observation.views:
+            return False
+        if table and not table.can_commit:
+            # The members that respond may be the minority of a partition, so their word proves nothing.
+            why = observation.unreachable.get(name)
+            return bool(why and (why.is_down or why.refused))
+        return name not in observation.alive
+
+    def may_stop(self, name: str) -> StopDecision:
+        if not self._observation.views:
+            return StopDecision((Obstacle(Reason.NO_ANSWER, f"no member responds: {self._why_silent(name)}"),))
+        obstacles = list(self._other_maintenance(name))
+        if self.is_down(name):
+            return StopDecision(tuple(obstacles))
+        if self._pending_change:
+            obstacles.append(Obstacle(Reason.UNKNOWN, self._pending_change))
+        if self._readiness.problem:
+            obstacles.append(Obstacle(Reason.NO_ANSWER, self._readiness.problem))
+        obstacles += self._quorum_obstacles(name, self._table) if self._table else self._mesh_obstacles(name)
+        at_risk = [group for group in self._readiness.groups if _is_at_risk(group, name)]
+        obstacles += _replica_obstacles([group for group in at_risk if not group.is_optional], name)
+        return StopDecision(tuple(obstacles), tuple(self._warnings(name, at_risk)))
+
+    def why_not_back(self, name: str) -> str:
+        """Return what a member still lacks after a stop, or an empty string if it runs and has caught up."""
+        table = self._table
+        entry = table.by_name.get(name) if table else None
+        if name not in self._observation.views and not (entry and entry.state == RUNS):
+            return f"it does not respond: {self._why_silent(name)}"
+        if not table:
+            return self._why_not_linked(name)
+        if not entry:
+            return "it is not a member of the cluster"
+        if entry.state != RUNS:
+            return "it responds, but has not caught up with the other members"
+        if name in self._readiness.drained:
+            return "it is still drained"
+        behind = [
+            group.name
+            for group in self._readiness.groups
+            if name in group.replicas and name not in group.current and not group.is_optional
+        ]
+        lagging = f"its replicas of {_some(behind)} have not caught up" if behind else ""
+        return table.blocker or self._readiness.problem or lagging
+
+    def _why_silent(self, name: str) -> str:
+        why = self._observation.unreachable.get(name)
+        return why.reason if why else "the source does not list it"
+
+    def _other_maintenance(self, name: str) -> Iterator[Obstacle]:
+        """Allow one member of a table in maintenance. A drain shows the maintenance of another controller."""
+        if not self._table:
+            return
+        for other in sorted(self._in_maintenance.keys() - {name}):
+            yield Obstacle(Reason.MAINTENANCE, self._in_maintenance[other])
+        for other in sorted(self._readiness.drained - self._in_maintenance.keys() - {name}):
+            advice = "To put it back into service, run selfheal.cluster.maintenance for it with state: absent"
+            yield Obstacle(Reason.MAINTENANCE, f"{other} is drained. {advice}")
+
+    def _quorum_obstacles(self, name: str, table: MemberTable) -> Iterator[Obstacle]:
+        if table.blocker:
+            yield Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
+            return
+        voters = {entry.name for entry in table.voters}
+        if name not in voters:
+            return
+        staying = {entry.name for entry in table.running} - {name}
+        tolerance = len(staying) - table.quorum
+        failed = voters - staying - {name}
+        cause = f"Down or behind: {_some(failed)}" if failed else ""
+        if tolerance < 0:
+            fact = f"without {name}, {len(staying)} of {len(voters)} voters would run, and the quorum is {table.quorum}"
+            yield Obstacle(Reason.NO_QUORUM, f"{fact}. {cause if len(voters) > table.quorum else _NEVER_SAFE}")
+        elif tolerance < self._policy.min_tolerance:
+            yield Obstacle(
+                Reason.MIN_TOLERANCE,
+                f"without {name}, the cluster would tolerate {tolerance} more failures, and policy.min_tolerance is "
+                f"{self._policy.min_tolerance}. {cause or 'Add members, or lower policy.min_tolerance'}",
+            )
+
+    @cached_property
+    def _serving(self) -> frozenset[str]:
+        """The nodes of a mesh that respond, and are neither stopping nor in maintenance."""
+        views = self._observation.views
+        running = frozenset(name for name in self.members.intersection(views) if not views[name].stopping)
+        return running.difference(self._in_maintenance)
+
+    @cached_property
+    def _islands(self) -> Sequence[Sequence[str]]:
+        return islands(self._observation.views, self._serving)
+
+    @cached_property
+    def _hubs(self) -> frozenset[str]:
+        """The serving nodes that are linked to all others. One that stays keeps the mesh connected."""
+        views, serving = self._observation.views, self._serving
+        return frozenset(name for name in serving if len(serving - views[name].linked) <= 1)
+
+    def _islands_without(self, name: str) -> int:
+        """Count the islands of the serving nodes without one node. The shortcuts spare a search for each node."""
+        if len(self._hubs) > (name in self._hubs):
+            return 1
+        if len(self._islands) > 1:
+            return len(self._islands) - ((name,) in self._islands)
+        return len(islands(self._observation.views, self._serving - {name}))
+
+    def _mesh_obstacles(self, name: str) -> Iterator[Obstacle]:
+        staying = len(self._serving) - (name in self._serving)
+        if staying < self._policy.min_nodes:
+            out = self.members - self._serving - {name}
+            yield Obstacle(
+                Reason.MIN_NODES,
+                f"without {name}, {staying} nodes would run, and policy.min_nodes is {self._policy.min_nodes}. "
+                + (f"Down or in maintenance: {_some(out)}" if out else "Add nodes, or lower policy.min_nodes"),
+            )
+        elif staying and self._islands_without(name) > 1:
+            advice = "Run selfheal.cluster.converge to connect them"
+            yield Obstacle(Reason.SPLIT, f"without {name}, the other nodes would not be connected. {advice}")
+
+    def _why_not_linked(self, name: str) -> str:
+        views = self._observation.views
+        if views[name].stopping:
+            return "it is stopping"
+        others = self._serving - {name}
+        if others and not any(name in views[other].linked for other in others):
+            return "it is not connected to the other nodes"
+        if name in self._observation.unsettled:
+            return f"{self._observation.unsettled[name]} has not finished synchronising with it"
+        return ""
+
+    def _warnings(self, name: str, at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:
+        optional = [group.name for group in at_risk if group.is_optional]
+        if optional:
+            yield f"{_some(optional)} will be unavailable while {name} is stopped"
+        report = self._observation.views[name].table if name in self._observation.views else None
+        if report and not self._table:
+            yield f"{name} runs {report.system.name}, whose quorum and replicas this topology's driver does not check"
+
+
+def _needed(group: ReplicaGroup) -> int:
+    return quorum_of(len(group.replicas)) if group.needs_majority else 1
+
+
+def _is_at_risk(group: ReplicaGroup, name: str) -> bool:
+    return name in group.replicas and len(group.current - {name}) < _needed(group)
+
+
+def _replica_obstacles(at_risk: Sequence[ReplicaGroup], name: str) -> Iterator[Obstacle]:
+    too_small = [group.name for group in at_risk if len(group.replicas) <= _needed(group)]
+    if too_small:
+        yield Obstacle(Reason.LAST_COPY, f"without {name}, too few replicas of {_some(too_small)} exist. {_NEVER_SAFE}")
+    degraded = [group for group in at_risk if len(group.replicas) > _needed(group)]
+    if degraded:
+        behind = {member for group in degraded for member in group.replicas - group.current} - {name}
+        yield Obstacle(
+            Reason.NO_QUORUM,
+            f"without {name}, too few replicas of {_some(group.name for group in degraded)} would be current. Down or "
+            f"behind: the replicas on {_some(behind)}",
+        )
+
+
+def _some(names: Iterable[str]) -> str:
+    ordered = sorted(names)
+    more = f" and {len(ordered) - _MAX_NAMES} more" if len(ordered) > _MAX_NAMES else ""
+    return ", ".join(ordered[:_MAX_NAMES]) + more

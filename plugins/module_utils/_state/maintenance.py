@@ -1,0 +1,104 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The records of the members that are in maintenance."""
+
+from __future__ import annotations
+
+import os
+import socket
+from typing import Mapping, Optional
+
+from .._model.member_table import MemberTable
+from .clock import utc
+from .directory import StateError
+from .schema import Maintenance, State
+from .store import StateStore
+
+
+class MaintenanceRecords:
+    def __init__(self, store: StateStore) -> None:
+        self._store = store
+
+    def active(self, table: Optional[MemberTable] = None) -> dict[str, Maintenance]:
+        """Return the records that have not expired, by the member's current name.
+
+        The name of a table's member changes when the source drops it, so its record is found by its id.
+        """
+        stored = self._store.state.maintenance
+        if not stored:
+            return {}
+        now = self._store.clock().wall
+        names = {entry.id: entry.name for entry in table.entries} if table else {}
+        return {names.get(record.id, name): record for name, record in stored.items() if record.until > now}
+
+    def descriptions(self, table: Optional[MemberTable]) -> Mapping[str, str]:
+        """Return a message for each member that is in maintenance."""
+        return {
+            name: (
+                f"{name} is in maintenance until {utc(record.until)} at the latest. To end it earlier, run "
+                "selfheal.cluster.maintenance for that member with state: absent"
+            )
+            for name, record in self.active(table).items()
+        }
+
+    def reread(self) -> None:
+        """Load the records that other runs have written."""
+        stored = self._store.peek()
+        if stored:
+            self._store.state = stored
+
+    def set(self, name: str, member_id: str, record: Optional[Maintenance]) -> None:
+        """Store the record of a member, or delete it with None. Either restarts the count of the member's absence.
+
+        :raises StateError: the state file cannot be written, so other runs would not see the change.
+        """
+        now = self._store.clock().wall
+
+        def change(state: State) -> None:
+            state.maintenance = {
+                other: kept
+                for other, kept in state.maintenance.items()
+                if kept.until > now and other != name and not (member_id and kept.id == member_id)
+            }
+            if record:
+                state.maintenance[name] = record
+            state.polls.missing.pop(state.known.get(member_id, name), None)
+
+        self._store.retry_file()
+        has_file = self._store.file is not None
+        self._store.update(change, synced=True)
+        if has_file and not self._store.file:
+            raise StateError(f"the maintenance of {name} cannot be recorded: {self._store.file_problem}")
+
+
+def listed_in_maintenance(state: State, now: float) -> frozenset[str]:
+    """Return the members that are in maintenance at a Unix time, by their names in the source."""
+    return frozenset(state.known.get(one.id, name) for name, one in state.maintenance.items() if one.until > now)
+
+
+def holder_of(pid: int) -> str:
+    """Return a text that identifies a process on this host, even after its id is used again."""
+    return f"{pid}:{_start_time(pid)}@{socket.gethostname()}"
+
+
+def running_process(holder: str) -> Optional[int]:
+    """Return the process id in a text from :func:`holder_of`, if that process still runs on this host."""
+    pid = holder.partition(":")[0]
+    if not pid.isdecimal() or holder != holder_of(int(pid)):
+        return None
+    try:
+        os.kill(int(pid), 0)
+    except (OSError, OverflowError):
+        return None
+    return int(pid)
+
+
+def _start_time(pid: int) -> str:
+    """Return when a process started, in clock ticks. It is empty for a zombie, and on systems without /proc."""
+    try:
+        with open(f"/proc/{pid}/stat", "rb") as file:
+            fields = file.read().rpartition(b")")[2].decode().split()
+    except OSError:
+        return ""
+    return "" if fields[0] == "Z" else fields[19]

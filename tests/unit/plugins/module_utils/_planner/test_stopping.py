@@ -1,0 +1,177 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rules that decide whether a member may stop, and whether it is back."""
+
+from __future__ import annotations
+
+from itertools import product
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
+    DEAD,
+    RUNS,
+    SILENT,
+    Entry,
+    MemberTable,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import Readiness, ReplicaGroup
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.stopping import StopRules
+
+
+def table(*states: str, learners: str = "", refusing: str = "", **options: Any) -> Observation:
+    """Build a table of the members a, b, c and so on. Its first running member leads, unless ``leader`` is given."""
+    entries = tuple(Entry(name, name, state, voter=name not in learners) for name, state in zip("abcde", states))
+    names = frozenset(entry.name for entry in entries)
+    dead = frozenset(entry.name for entry in entries if entry.state == DEAD)
+    views = {one.name: View(one.name, names - {one.name}, down=dead) for one in entries if one.state == RUNS}
+    unreachable = {name: Unreachable("no reply", refused=name in refusing) for name in names - views.keys()}
+    return Observation(
+        views, unreachable, MemberTable("etcd", entries, **{"leader": min(views, default=None), **options})
+    )
+
+
+def mesh(*links: str, alone: str = "") -> Observation:
+    """Build a mesh from links such as "ab"."""
+    names = {*"".join(links), *alone}
+    peers = {name: frozenset("".join(link for link in links if name in link)) - {name} for name in names}
+    return Observation({name: View(name, peers[name]) for name in names})
+
+
+def rules(
+    observation: Observation, *groups: ReplicaGroup, recorded: str = "", drained: str = "", **policy: Any
+) -> StopRules:
+    readiness = Readiness(groups, drained=frozenset(drained))
+    records = {name: f"{name} is in maintenance" for name in recorded}
+    return StopRules(observation.members, observation, readiness, Policy(**policy), records)
+
+
+def reasons(decider: StopRules) -> dict[str, list[str]]:
+    """Return the reason codes of the members that may not stop."""
+    found = {name: [one.reason.value for one in decider.may_stop(name).obstacles] for name in decider.members}
+    return {name: codes for name, codes in found.items() if codes}
+
+
+def group(replicas: str, current: str, **options: bool) -> ReplicaGroup:
+    return ReplicaGroup("queue:shop/orders", frozenset(replicas), frozenset(current), **options)
+
+
+HEALTHY = table(RUNS, RUNS, RUNS)
+
+
+@pytest.mark.parametrize("size", [1, 2, 3, 4, 5])
+def test_member_that_may_vote_stops_exactly_if_the_others_that_run_are_a_majority(size: int) -> None:
+    for states in product((RUNS, SILENT, DEAD), repeat=size):
+        decider = rules(table(*states))
+        for name, state in zip("abcde", states):
+            others = states.count(RUNS) - (state == RUNS)
+            is_safe = 2 * others > size or (state == DEAD and RUNS in states)
+            assert (not decider.may_stop(name).obstacles) == is_safe, (states, name)
+
+
+def test_obstacle_names_the_member_that_is_down() -> None:
+    (obstacle,) = rules(table(RUNS, RUNS, DEAD)).may_stop("a").obstacles
+    assert obstacle.detail.endswith("behind: c")
+
+
+def test_obstacle_names_force_if_a_stop_can_never_be_safe() -> None:
+    assert "force" in rules(table(RUNS, RUNS)).may_stop("a").obstacles[0].detail
+    assert "force" in rules(HEALTHY, group("ab", "ab")).may_stop("a").obstacles[0].detail
+
+
+def test_min_tolerance_must_hold_after_the_stop() -> None:
+    assert reasons(rules(table(*[RUNS] * 5), min_tolerance=1)) == {}
+    assert reasons(rules(table(*[RUNS] * 4, DEAD), min_tolerance=1)) == {name: ["min_tolerance"] for name in "abcd"}
+
+
+def test_learner_may_stop_and_does_not_count_as_a_voter() -> None:
+    assert reasons(rules(table(RUNS, RUNS, DEAD, RUNS, learners="d"))).keys() == {"a", "b"}
+
+
+def test_without_quorum_only_a_member_that_refuses_connections_is_known_to_be_down() -> None:
+    observation = table(RUNS, SILENT, SILENT, refusing="b", leader=None, blocker="no quorum")
+    assert reasons(rules(observation)) == {"a": ["no_quorum"], "c": ["no_quorum"]}
+
+
+def test_no_member_may_stop_if_none_responds() -> None:
+    observation = Observation({}, {"a": Unreachable("refused", is_down=True, refused=True)})
+    decider = StopRules(frozenset("a"), observation, Readiness(), Policy(), {})
+    assert reasons(decider) == {"a": ["no_answer"]}
+
+
+def test_partition_blocks_every_stop() -> None:
+    observation = table(RUNS, RUNS, RUNS, blocker="a and b disagree", is_partitioned=True)
+    assert reasons(rules(observation)) == {name: ["partitioned"] for name in "abc"}
+
+
+def test_unread_replicas_and_a_pending_change_block_every_stop() -> None:
+    decider = StopRules(HEALTHY.members, HEALTHY, Readiness(problem="timeout"), Policy(), {}, "a removal")
+    assert reasons(decider) == {name: ["unknown", "no_answer"] for name in "abc"}
+
+
+@pytest.mark.parametrize("known_by", ["recorded", "drained"])
+def test_one_member_of_a_table_is_in_maintenance_at_a_time(known_by: str) -> None:
+    options: dict[str, Any] = {known_by: "c"}
+    assert reasons(rules(table(*[RUNS] * 5), **options)) == {name: ["maintenance"] for name in "abde"}
+
+
+def test_replica_that_is_behind_blocks_the_other_replicas_of_its_queue() -> None:
+    decider = rules(table(*[RUNS] * 5), group("abc", "ab"))
+    assert reasons(decider) == {"a": ["no_quorum"], "b": ["no_quorum"]}
+    assert "queue:shop/orders" in decider.may_stop("a").obstacles[0].detail
+    assert "queue:shop/orders" in decider.why_not_back("c")
+    assert decider.why_not_back("a") == decider.why_not_back("d") == ""
+
+
+def test_shard_needs_one_other_current_replica() -> None:
+    assert reasons(rules(HEALTHY, group("ab", "ab", needs_majority=False))) == {}
+    assert reasons(rules(HEALTHY, group("ab", "a", needs_majority=False))) == {"a": ["no_quorum"]}
+
+
+def test_classic_queue_causes_a_warning_and_no_obstacle() -> None:
+    decider = rules(HEALTHY, group("a", "a", needs_majority=False, is_optional=True))
+    assert reasons(decider) == {}
+    assert "queue:shop/orders" in decider.may_stop("a").warnings[0]
+    assert decider.may_stop("b").warnings == ()
+
+
+def test_member_is_not_back_while_its_queue_has_no_leader() -> None:
+    assert "queue:shop/orders" in rules(HEALTHY, group("abc", "")).why_not_back("a")
+
+
+@pytest.mark.parametrize(
+    "decider", [rules(table(RUNS, RUNS, DEAD)), rules(table(RUNS, RUNS, SILENT)), rules(HEALTHY, drained="c")]
+)
+def test_member_that_is_down_behind_or_drained_is_not_back(decider: StopRules) -> None:
+    assert decider.why_not_back("c")
+    assert not decider.why_not_back("a")
+
+
+@pytest.mark.parametrize(
+    ("observation", "blocked"),
+    [
+        (mesh("ab", "ac", "bc"), ""),
+        (mesh("ab", "bc"), "b"),
+        (mesh("ab", "bc", "cd"), "bc"),
+        (mesh("ab", "bc", "cd", "da"), ""),
+        (mesh("ab", alone="c"), "ab"),
+        (mesh("ab", "cd"), "abcd"),
+        (mesh("ab"), ""),
+    ],
+)
+def test_node_of_a_mesh_may_stop_if_the_others_stay_connected(observation: Observation, blocked: str) -> None:
+    assert reasons(rules(observation)) == {name: ["split"] for name in blocked}
+
+
+def test_nodes_in_maintenance_do_not_count_towards_min_nodes() -> None:
+    full = mesh("ab", "ac", "bc")
+    assert reasons(rules(full, recorded="c")) == {}
+    assert reasons(rules(full, recorded="c", min_nodes=2)) == {"a": ["min_nodes"], "b": ["min_nodes"]}
+
+
+def test_node_of_a_mesh_is_back_once_it_is_linked() -> None:
+    assert "not connected" in rules(mesh("ab", alone="c"), recorded="c").why_not_back("c")
+    assert rules(mesh("ab", "ac", "bc"), recorded="c").why_not_back("c") == ""

@@ -1,0 +1,317 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Beginning and ending a maintenance on a simulated cluster, in virtual time, and its effect on converge."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Report
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
+    ClusterError,
+    OptionError,
+    RoundAborted,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import DEAD, RUNS, Entry, MemberTable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import Stage
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.readiness import Readiness
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import (
+    MaintenanceRequest,
+    MaintenanceRun,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.maintenance import holder_of
+
+from tests.harness.simulation import virtual_time
+from tests.harness.simulation.cluster import Cluster, SimulatedDriver
+from tests.harness.simulation.runs import Runs, pruned, refusals
+
+NAMES = A, B, C, D, E = tuple(f"app@{host}" for host in "abcde")
+
+
+class Brokers(Driver):
+    """A member table whose members are drained for a stop. ``problem`` makes each drain fail halfway."""
+
+    def __init__(self) -> None:
+        self._rules = Table(reversible=False)
+        self.members, self.down, self.drained = set(NAMES), set[str](), set[str]()
+        self.problem = ""
+
+    async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
+        await asyncio.sleep(0.1)
+        members, down = frozenset(self.members), frozenset(self.down)
+        entries = tuple(Entry(name, f"id-{name}", DEAD if name in down else RUNS) for name in sorted(members))
+        views = {name: View(name, members - {name}, down=down) for name in members - down}
+        table = MemberTable("brokers", entries, needs_leader=False)
+        return Observation(views, dict.fromkeys(down, Unreachable("connection refused")), table)
+
+    async def settle(self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Any) -> Observation:
+        return await self.observe(desired, in_scope)
+
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+        self.members.remove(stage[0].node)
+        report(stage[0], Done())
+
+    async def read_readiness(self, observation: Observation) -> Readiness:
+        active = observation.views.keys() - (set() if self.problem else self.drained)
+        return Readiness(active=frozenset(active), drained=frozenset(self.drained - self.down))
+
+    async def hand_over(self, member: str) -> None:
+        await asyncio.sleep(2)
+        self.drained.add(member)
+        if self.problem:
+            raise ClusterError(self.problem)
+
+    async def undo_hand_over(self, member: str) -> None:
+        self.drained.discard(member)
+
+
+class Scene:
+    """A cluster and its state directory. ``events`` has the progress lines of all calls."""
+
+    def __init__(self, place: Path, driver: Driver, cluster: Cluster | None = None, **policy: Any) -> None:
+        self.driver: Any = driver
+        self.runs = Runs(place, cluster or Cluster(), policy=policy)
+        self.listed: Sequence[str] = NAMES
+        self.events: list[str] = []
+
+    async def discover(self, *_attempt: float) -> Discovery:
+        return Discovery.complete([Node(name) for name in self.listed])
+
+    async def call(self, node: str, is_present: bool, **options: Any) -> dict[str, Any]:
+        request = MaintenanceRequest(node, is_present, **{"wait_timeout": 60.0, **options})
+        state, emit = self.runs.open_state(), lambda event: self.events.append(event["reason"])
+        run, failure = MaintenanceRun(self.runs.topology, request, self.driver, state, self.discover, emit), {}
+        try:
+            await run.run()
+        except RoundAborted as error:
+            failure = {"msg": str(error)}
+        return {**run.result().values, "warnings": run.result().warnings, **failure}
+
+    def begin(self, node: str, **options: Any) -> dict[str, Any]:
+        return virtual_time.run(self.call(node, True, **options))
+
+    def end(self, node: str, **options: Any) -> dict[str, Any]:
+        return virtual_time.run(self.call(node, False, **options))
+
+    def converge(self) -> Any:
+        record = RunRecord("chat", False)
+        reconciler = Reconciler(self.runs.topology, self.driver, record, self.discover, self.runs.open_state())
+        virtual_time.run(reconciler.converge(False, 5))
+        return record.membership_result()
+
+    @property
+    def recorded(self) -> list[str]:
+        return sorted(self.runs.open_state().maintenance.active())
+
+
+@pytest.fixture
+def scene(tmp_path: Path) -> Scene:
+    return Scene(tmp_path, Brokers(), absent_for=0)
+
+
+def codes(result: dict[str, Any]) -> list[str]:
+    return [one["reason"] for one in result["reasons"]]
+
+
+def test_both_states_are_idempotent_and_check_mode_predicts_them(scene: Scene) -> None:
+    for call, operations in ((scene.begin, ["record", "hand_over"]), (scene.end, ["undo_hand_over", "clear"])):
+        before = scene.recorded, set(scene.driver.drained)
+        assert call(A, check_mode=True)["operations"] == operations
+        assert (scene.recorded, scene.driver.drained) == before
+        assert call(A)["operations"] == operations
+        assert (scene.recorded, scene.driver.drained) != before
+        assert not call(A)["changed"]
+        assert not call(A, check_mode=True)["changed"]
+
+
+def test_timeout_names_the_cause_shows_progress_and_changes_nothing(scene: Scene) -> None:
+    scene.driver.down = {D, E}
+    result = scene.begin(A)
+    assert (result["changed"], codes(result), scene.recorded, scene.driver.drained) == (False, ["no_quorum"], [], set())
+    assert f"{D}, {E}" in result["msg"]
+    assert 60 <= result["waited"] < 62
+    assert len(scene.events) == 2
+    assert f"{D}, {E}" in scene.events[0]
+
+
+def test_check_mode_fails_at_once_if_a_real_run_would_wait(scene: Scene) -> None:
+    scene.driver.down = {D, E}
+    result = scene.begin(A, check_mode=True)
+    assert "would wait" in result["msg"]
+    assert result["waited"] < 1
+
+
+def test_wait_ends_when_a_member_returns(scene: Scene) -> None:
+    async def both() -> dict[str, Any]:
+        asyncio.get_running_loop().call_later(20, scene.driver.down.clear)
+        return await scene.call(A, True)
+
+    scene.driver.down = {D, E}
+    assert 20 < virtual_time.run(both())["waited"] < 24
+    assert scene.recorded == [A]
+
+
+def test_failed_hand_over_is_undone(scene: Scene) -> None:
+    scene.driver.problem = "a client is stuck"
+    result = scene.begin(A)
+    assert "a client is stuck" in result["msg"]
+    assert (result["changed"], scene.recorded, scene.driver.drained) == (False, [], set())
+
+
+def test_failure_of_others_during_the_hand_over_keeps_the_member_running(scene: Scene) -> None:
+    async def both() -> dict[str, Any]:
+        asyncio.get_running_loop().call_later(1, scene.driver.down.update, {D, E})
+        return await scene.call(A, True)
+
+    assert codes(virtual_time.run(both())) == ["no_quorum"]
+    assert (scene.recorded, scene.driver.drained) == ([], set())
+
+
+def test_interruption_finishes_the_hand_over_and_keeps_the_record(scene: Scene) -> None:
+    with pytest.raises(TimeoutError):
+        virtual_time.run(asyncio.wait_for(scene.call(A, True), 1))
+    assert (scene.recorded, scene.driver.drained) == ([A], {A})
+    assert not scene.begin(A)["changed"]
+
+
+def test_of_two_concurrent_calls_only_one_member_enters_maintenance(scene: Scene) -> None:
+    async def both() -> Any:
+        return await asyncio.gather(scene.call(A, True), scene.call(B, True, force=True))
+
+    assert sorted(map(codes, virtual_time.run(both()))) == [[], ["maintenance"]]
+    assert len(scene.recorded) == len(scene.driver.drained) == 1
+
+
+def test_second_play_waits_for_the_same_member_only_while_the_first_runs(scene: Scene) -> None:
+    running, ended = holder_of(os.getpid()), holder_of(os.getpid()).replace(":", ":1")
+    scene.begin(A, holder=running)
+    assert codes(scene.begin(A, holder="other")) == codes(scene.end(A, holder="other")) == ["maintenance"]
+    assert scene.driver.drained == {A}
+    assert scene.end(A, holder=running)["changed"]
+    scene.begin(A, holder=ended)
+    assert "msg" not in scene.begin(A, holder="other")
+
+
+def test_member_that_does_not_return_stays_in_maintenance_until_forced(scene: Scene) -> None:
+    scene.begin(A)
+    scene.driver.down = {A}
+    assert "connection refused" in scene.end(A)["msg"]
+    assert scene.recorded == [A]
+    forced = scene.end(A, force=True)
+    assert (forced["operations"], scene.recorded) == (["clear"], [])
+    assert "connection refused" in forced["warnings"][0]
+
+
+def test_force_stops_a_single_member_with_a_warning(scene: Scene) -> None:
+    scene.driver.members, scene.listed = {A}, [A]
+    assert "force" in scene.begin(A, wait_timeout=0)["msg"]
+    forced = scene.begin(A, force=True)
+    assert scene.recorded == [A]
+    assert "not safe" in forced["warnings"][0]
+
+
+@pytest.mark.parametrize(("node", "text"), [("app@x", "matches no member"), ("app", f"matches {A}, {B}")])
+def test_node_must_match_exactly_one_member(scene: Scene, node: str, text: str) -> None:
+    with pytest.raises(OptionError, match=text):
+        scene.begin(node)
+
+
+def test_member_is_not_handed_over_if_its_record_cannot_be_written(scene: Scene) -> None:
+    (scene.runs.folder / "state.json.new").mkdir(parents=True, mode=0o700)
+    scene.runs.folder.parent.chmod(0o700)
+    scene.runs.folder.chmod(0o700)
+    with pytest.raises(StateError, match="cannot be recorded"):
+        scene.begin(A)
+    assert not scene.driver.drained
+
+
+def test_failed_discovery_changes_nothing(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def failing() -> Discovery:
+        return Discovery.failed(["SERVFAIL"])
+
+    monkeypatch.setattr(scene, "discover", failing)
+    assert "SERVFAIL" in scene.begin(A)["msg"]
+    assert not scene.recorded
+
+
+def test_converge_changes_nothing_in_a_table_until_the_record_expires(scene: Scene) -> None:
+    scene.begin(A, expires_after=600)
+    scene.driver.down, scene.listed = {E}, NAMES[:4]
+    assert refusals(scene.converge()) == {E: "maintenance"}
+    scene.runs.clock.advance(601)
+    assert pruned(scene.converge()) == [E]
+
+
+def test_absence_is_counted_only_after_the_maintenance(tmp_path: Path) -> None:
+    scene = Scene(tmp_path, Brokers(), absent_for=300)
+    scene.converge()
+    scene.begin(A)
+    scene.driver.down, scene.listed = {A}, NAMES[1:]
+
+    def after_minutes(minutes: int) -> Any:
+        for _minute in range(minutes):
+            scene.runs.clock.advance(60)
+            result = scene.converge()
+        return result
+
+    during = after_minutes(10)
+    assert (refusals(during), during["memory"]["missing"]) == ({A: "maintenance"}, {})
+    scene.end(A, force=True)
+    assert refusals(after_minutes(5)) == {A: "not_yet"}
+    assert pruned(after_minutes(1)) == [A]
+
+
+def test_converge_of_a_mesh_keeps_only_the_node_in_maintenance(tmp_path: Path) -> None:
+    cluster = Cluster(NAMES)
+    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster, max_prune="1")
+    scene.begin(A)
+    scene.listed = NAMES[1:4]
+    result = scene.converge()
+    assert (pruned(result), refusals(result)) == ([E], {A: "maintenance"})
+
+
+def test_node_of_a_mesh_is_connected_again_and_nothing_is_pruned(tmp_path: Path) -> None:
+    cluster = Cluster(NAMES)
+    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster)
+    scene.begin("a")
+    cluster.isolate(A)
+    scene.listed = NAMES[:4]
+    assert scene.end("a", check_mode=True)["operations"] == ["connect", "clear"]
+    assert not cluster.peers(A)
+    assert scene.end("a")["operations"] == ["connect", "clear"]
+    assert cluster.peers(A) == {B, C, D, E}
+
+
+def test_node_that_the_source_dropped_is_awaited_under_the_name_given(tmp_path: Path) -> None:
+    async def both() -> dict[str, Any]:
+        asyncio.get_running_loop().call_later(10, setattr, scene, "listed", NAMES)
+        return await scene.call("a", False)
+
+    cluster = Cluster(NAMES)
+    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster)
+    scene.begin("a")
+    cluster.isolate(A)
+    scene.listed = NAMES[1:]
+    assert virtual_time.run(both())["operations"] == ["connect", "clear"]
+
+
+def test_pause_keeps_a_node_from_being_connected_and_is_named(tmp_path: Path) -> None:
+    cluster = Cluster(NAMES[1:], [A])
+    scene = Scene(tmp_path, SimulatedDriver(cluster), cluster)
+    scene.runs.topology = replace(scene.runs.topology, paused_until=2e9)
+    assert "paused_until" in scene.end(A)["msg"]
+    assert not cluster.peers(A)
