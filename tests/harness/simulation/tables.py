@@ -56,7 +56,7 @@ class SimulatedTable(ABC):
         self.history: list[str] = []
         self.policy: dict[str, Any] = {"absent_for": self.rng.choice((0, 0, 180))}
         self.driver_config: dict[str, Any] = {}
-        self._state_directory = state_directory
+        self._state_directory = state_directory / "table"
         self._clock = Clock()
 
     @abstractmethod

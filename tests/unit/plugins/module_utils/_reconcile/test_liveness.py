@@ -42,7 +42,7 @@ def test_runs_reach_whole_from_any_state_with_a_quorum(
 def test_property_fails_if_the_stated_remedies_are_not_applied(
     system: type[SimulatedTable], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster = system(1, tmp_path / "state", monkeypatch)
+    cluster = system(10, tmp_path, monkeypatch)
     cluster.list_new_server()
     cluster.unlist(cluster.listed[0])
     with monkeypatch.context() as patch:
