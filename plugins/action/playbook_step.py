@@ -19,9 +19,9 @@ from ..plugin_utils._execution.fleet import Fleet
 from ..plugin_utils._execution.role_options import RoleOptions
 from ..plugin_utils._execution.task_file_options import step_for
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
-from ..plugin_utils._report.host_outcomes import custom_stats, failure_of, reading_of, readings_of
-from ..plugin_utils._report.reading import reading
+from ..plugin_utils._report.host_outcomes import custom_stats, failure_of, host_result, host_results
 from ..plugin_utils._report.terminal import show_check, show_diffs, show_table
+from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.writing import FILES_SPEC
 
 _COMMANDS = {"converge": membership.COMMAND, "read": membership_info.COMMAND}
@@ -62,7 +62,7 @@ class ActionModule(ActionBase):
         if step in ("table", "check"):
             return self._report(options, variables)
         if step == "stats":
-            own = reading_of(variables["inventory_hostname"], variables)
+            own = host_result(variables["inventory_hostname"], variables)
             return {"ansible_stats": custom_stats([own] if own else [])}
         if step == "find_typos":
             return {"misspelt": warn_of_typos(variables, lambda: resolve(OWN_VARIABLES_OPTION))}
@@ -88,7 +88,7 @@ class ActionModule(ActionBase):
             "pending": fleet.pending,
             # Return the statistics here too: the report task fails if all topologies failed, and Ansible takes no
             # statistics from a failed task.
-            "ansible_stats": custom_stats([reading(host, result) for host, result in fleet.results.items()]),
+            "ansible_stats": custom_stats([parse_result(host, result) for host, result in fleet.results.items()]),
             **({"warnings": warnings} if warnings else {}),
         }
 
@@ -98,15 +98,15 @@ class ActionModule(ActionBase):
         With ``run_once`` the task would fail all hosts or none.
         """
         host, is_check = variables["inventory_hostname"], options["step"] == "check"
-        own = reading_of(host, variables)
+        own = host_result(host, variables)
         failure = failure_of(own, options["allow"] if is_check else None) if own else {}
         if host != variables["ansible_play_hosts_all"][0]:
             return failure
-        readings = readings_of(variables["groups"].get("topologies", ()), variables["hostvars"])
+        results = host_results(variables["groups"].get("topologies", ()), variables["hostvars"])
         if is_check:
-            show_check(readings, options["allow"], options["output"])
+            show_check(results, options["allow"], options["output"])
             return failure
-        written = show_table(readings, options, variables, self._task.check_mode)
+        written = show_table(results, options, variables, self._task.check_mode)
         if failure:  # Ansible prints the whole result of a failed task
             return {**{key: value for key, value in written.items() if value}, **failure}
-        return {**written, "ansible_stats": custom_stats(readings)}
+        return {**written, "ansible_stats": custom_stats(results)}

@@ -16,7 +16,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
-from ..plugin_utils._report.reading import TopologyResult, reading
+from ..plugin_utils._report.topology_result import TopologyResult, parse_result
 from ..plugin_utils._report.words import status_of
 from ..plugin_utils._report.writing import FILES_SPEC, write_files
 
@@ -38,12 +38,12 @@ class ActionModule(ActionBase):
         variables = task_vars or {}
         warn_of_typos(variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
         options = self.validate_argument_spec(_SPEC, required_one_of=[["page", "metrics"]])[1]
-        readings = _readings(options["results"], options["failures"])
+        topology_results = _parse_results(options["results"], options["failures"])
         return {
-            "statuses": {one.topology: status_of(one).label for one in readings},
-            **write_files(readings, options, variables, self._task.check_mode),
+            "statuses": {one.topology: status_of(one).label for one in topology_results},
+            **write_files(topology_results, options, variables, self._task.check_mode),
         }
 
 
-def _readings(results: Mapping[str, Any], failures: Mapping[str, Any]) -> list[TopologyResult]:
-    return [reading(str(name), result, str(failures.get(name) or "")) for name, result in results.items()]
+def _parse_results(results: Mapping[str, Any], failures: Mapping[str, Any]) -> list[TopologyResult]:
+    return [parse_result(str(name), result, str(failures.get(name) or "")) for name, result in results.items()]

@@ -12,7 +12,7 @@ from ansible import context
 from ansible.errors import AnsibleFilterError
 from jinja2 import pass_context
 
-from ..plugin_utils._report.host_outcomes import failure_of, readings_of
+from ..plugin_utils._report.host_outcomes import failure_of, host_results
 
 _YAML = (".yml", ".yaml")
 _HINT = (
@@ -31,10 +31,10 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> lis
         if problem := why_no_topologies(topologies, sources, limit, within_limit):
             raise AnsibleFilterError(problem)
     elif "hostvars" in variables:  # hostvars is missing before the first play, and in a syntax check
-        readings = readings_of([name for name in topologies if name in within_limit], variables["hostvars"])
-        failing = [one.topology for one in readings if failure_of(one, allow)]
+        results = host_results([name for name in topologies if name in within_limit], variables["hostvars"])
+        failing = [one.topology for one in results if failure_of(one, allow)]
         # A new status page counts as a change of the host that writes it, so prefer a host that has changed.
-        changed_first = sorted(readings, key=lambda one: not (one.connected or one.pruned))
+        changed_first = sorted(results, key=lambda one: not (one.connected or one.pruned))
         others = [one.topology for one in changed_first if not failure_of(one, allow)]
         # Ansible ends the playbook when all hosts of a play fail, so a host that does not fail prints the report.
         return [*others[:1], *failing] or ["topologies"]

@@ -566,9 +566,9 @@ from ..module_utils._config.values import duration_of
 from ..module_utils._model.errors import RoundError
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, Request, run
-from ..module_utils._reconcile.loop import keep_whole
-from ..module_utils._reconcile.pace import loop_timing_of
+from ..module_utils._reconcile.loop import run_loop
 from ..module_utils._reconcile.runs import converge, run_with_fail_on
+from ..module_utils._reconcile.timing import loop_timing_of
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.topology_state import open_state
 
@@ -580,16 +580,16 @@ def run_module(request: Request) -> ModuleResult:
 def _run(request: Request) -> ModuleResult:
     params = request.params
     topology = topology_of(params)
-    pace = loop_timing_of(topology.source, params)
-    topology = replace(topology, warnings=topology.warnings + pace.warnings)
+    timing = loop_timing_of(topology.source, params)
+    topology = replace(topology, warnings=topology.warnings + timing.warnings)
     state = open_state(topology, params["memory"], duration_of("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:
         state.table.override_intent(for_later_runs=not request.check_mode)
     events = EventsFile(topology.name, params["events_file"], request.masked)
-    if request.check_mode or not pace.duration:
+    if request.check_mode or not timing.duration:
         return converge(topology, request.check_mode, params["max_rounds"], params["full"], state, events.append)
     try:
-        looped = keep_whole(topology, params["max_rounds"], params["full"], pace, events.append, state)
+        looped = run_loop(topology, params["max_rounds"], params["full"], timing, events.append, state)
     except RoundError as error:
         error.warnings = [*error.warnings, *events.problems]
         raise

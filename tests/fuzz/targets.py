@@ -99,14 +99,14 @@ def epmd_names(data: bytes) -> bool:
 
 
 def gossip_plain(data: bytes) -> bool:
-    return _names_a_node(packet.reader(None), data)
+    return _names_a_node(packet.packet_parser(None), data)
 
 
 def gossip_encrypted(data: bytes) -> bool:
-    return _names_a_node(packet.reader(SECRET), data)
+    return _names_a_node(packet.packet_parser(SECRET), data)
 
 
-def _names_a_node(read: packet.NodeOf, data: bytes) -> bool:
+def _names_a_node(read: packet.PacketParser, data: bytes) -> bool:
     try:
         read(data)
     except packet.UnreadableError:

@@ -22,7 +22,7 @@ _LIMITS = {
     "etcd.members": ("_COMMIT",),
     "exec.changes": ("_CONNECT_TIMEOUT", "_REMOVAL_TIMEOUT"),
     "rabbitmq.changes": ("_REPLICAS",),
-    "table_driver": ("_AGREE", "_RETRY"),
+    "table_driver": ("_PROPAGATION_TIMEOUT", "_RETRY_TIMEOUT"),
 }
 
 

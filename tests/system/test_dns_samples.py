@@ -18,8 +18,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.absence import AbsenceCounter
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.evidence import CacheDetector
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import Loop
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
@@ -32,7 +32,7 @@ pytestmark = pytest.mark.long
 SAMPLE = 8
 SIZES = (9, 10, 11, 12, 16)
 TTL = 60
-AN_HOUR, A_DAY, A_MINUTE, INTERVAL = 3600, 86400, 60, 5
+AN_HOUR, SECONDS_PER_DAY, A_MINUTE, INTERVAL = 3600, 86400, 60, 5
 
 
 class SampledSource:
@@ -110,7 +110,7 @@ def false_absence_rate(members: int, cached: bool, trials: int, seed: int = 7) -
             answer = source.answer(now)
             caches.record_answers(answer.answers)
             absences.record_poll(answer, now)
-            absences.record_members(all_members, all_members, was_look=True)
+            absences.record_members(all_members, all_members, was_poll=True)
             found = absences.absence(now)
             if not found.samples and any(found.seconds(member) >= 300 for member in all_members):
                 at_risk += 1
@@ -135,8 +135,8 @@ def test_hour_of_looping_prunes_no_member(members: int, cached: bool) -> None:
 @pytest.mark.parametrize("members", SIZES)
 def test_day_of_single_runs_prunes_no_member(members: int) -> None:
     simulation = Simulation(members, cached=members % 2 == 0)
-    records = run(simulation.single_runs(A_DAY))
-    assert len(records) == A_DAY / A_MINUTE
+    records = run(simulation.single_runs(SECONDS_PER_DAY))
+    assert len(records) == SECONDS_PER_DAY / A_MINUTE
     assert not any(record.changed for record in records)
     reasons = {refused["reason"] for record in records[::20] for refused in record.membership_result()["refused"]}
     assert reasons <= {"not_yet", "max_prune"}

@@ -23,8 +23,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlan
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.event_tail import format_event as event_line
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.cluster_file import TOPOLOGY_KEYS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table as table_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
 
 from tests.harness.ansible.background import STATUS_EVENTS
@@ -201,7 +201,7 @@ def _artifacts(block: Block, ansible: Ansible) -> None:
     expected = json.loads(block.text)
     ((name, entry),) = expected["selfheal_cluster"].items()
     done = {kind: [{"node": node} for node in entry[kind]] for kind in ("connected", "pruned")}
-    assert custom_stats([reading(name, {**entry, **done, "refused": []})])["data"] == expected
+    assert custom_stats([parse_result(name, {**entry, **done, "refused": []})])["data"] == expected
 
 
 def _diagram(block: Block, ansible: Ansible) -> None:
@@ -234,7 +234,7 @@ def _table(block: Block, ansible: Ansible) -> None:
 def _member_list(block: Block, ansible: Ansible) -> None:
     """Compare the headings and the quorum line with the real output for such members."""
     members = [member(1, endpoint="x"), member(2), member(3, "dead")]
-    printed = [line.text.split() for line in table_of([reading("kv", table_result(members))])]
+    printed = [line.text.split() for line in table_of([parse_result("kv", table_result(members))])]
     title, headings, *_rows, quorum = (line.split() for line in block.text.splitlines())
     assert [title, headings, quorum] == [*printed[:2], printed[5]]
 

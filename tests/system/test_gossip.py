@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import (
     Channel,
-    dropped,
+    dropped_packets,
     open_socket,
 )
 
@@ -149,7 +149,7 @@ def test_flood_of_valid_heartbeats_makes_the_discovery_partial(nodes: list[Beam]
 def test_packets_dropped_by_the_kernel_are_counted(port: int) -> None:
     with open_socket(Channel(GROUP, port, True, LOOPBACK)) as sock, sender() as source:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        assert dropped(sock) == 0
+        assert dropped_packets(sock) == 0
         for _number in range(100):
             source.sendto(bytes(500), (GROUP, port))
         read = 0
@@ -159,7 +159,7 @@ def test_packets_dropped_by_the_kernel_are_counted(port: int) -> None:
             except BlockingIOError:
                 break
             read += 1
-        assert (read > 0, read + dropped(sock)) == (True, 100)
+        assert (read > 0, read + dropped_packets(sock)) == (True, 100)
 
 
 def sender() -> socket.socket:

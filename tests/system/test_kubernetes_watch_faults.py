@@ -36,7 +36,7 @@ def api() -> Iterator[KubeDouble]:
 def short_delays(monkeypatch: pytest.MonkeyPatch) -> None:
     """Shorten the backoff, and the time after which a stream counts as healthy."""
     monkeypatch.setattr(stream, "FIRST_DELAY", 0.2)
-    monkeypatch.setattr(stream, "LONGEST_DELAY", 0.8)
+    monkeypatch.setattr(stream, "MAX_DELAY", 0.8)
     monkeypatch.setattr(watch, "MIN_HEALTHY_SECONDS", 0.2)
 
 

@@ -13,7 +13,7 @@ import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import page
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
@@ -244,7 +244,7 @@ MESHES = {
 
 
 def test_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium: Open, tmp_path: Path) -> None:
-    readings = [reading(f"{name}{HOSTILE if name == 'hostile' else ''}", given) for name, given in MESHES.items()]
+    readings = [parse_result(f"{name}{HOSTILE if name == 'hostile' else ''}", given) for name, given in MESHES.items()]
     file = tmp_path / "page.html"
     file.write_text(page(readings, HOSTILE, TIME))
     colours = set()
@@ -269,5 +269,5 @@ def test_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium:
 
 
 def test_metrics_with_hostile_names_stay_valid(files: Files) -> None:
-    files.metrics.write_text(metrics([reading(HOSTILE + "\\", result([names(3)])), reading("plain", {})]))
+    files.metrics.write_text(metrics([parse_result(HOSTILE + "\\", result([names(3)])), parse_result("plain", {})]))
     assert any("</script>" in key for key in files.samples())

@@ -19,7 +19,7 @@ from .policy_options import POLICY_SPEC
 DEFAULT_DRIVER = "erlang"
 
 
-def merged(declarations: Iterable[Options]) -> dict[str, dict[str, Any]]:
+def merge_specs(declarations: Iterable[Options]) -> dict[str, dict[str, Any]]:
     """Merge the options of several strategies, or several drivers, into one spec.
 
     :raises ValueError: two declarations of an option differ in type or in ``no_log``.
@@ -32,8 +32,8 @@ def merged(declarations: Iterable[Options]) -> dict[str, dict[str, Any]]:
     return {name: spec[name] for name in sorted(spec)}
 
 
-CONFIG_SPEC = merged(map(strategies.options_of, strategies.NAMES))
-DRIVER_CONFIG_SPEC = merged(map(drivers.options_of, drivers.NAMES))
+CONFIG_SPEC = merge_specs(map(strategies.options_of, strategies.NAMES))
+DRIVER_CONFIG_SPEC = merge_specs(map(drivers.options_of, drivers.NAMES))
 
 
 DISCOVERY_SPEC: dict[str, dict[str, Any]] = {

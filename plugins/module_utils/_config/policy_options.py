@@ -11,7 +11,7 @@ from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
 from .._model.endpoints import has_credentials
 from .._model.errors import OptionError
 from .._model.names import loose_name, why_not_a_host
-from .._model.options import A_DAY, Spec
+from .._model.options import SECONDS_PER_DAY, Spec
 from .._model.policy import Policy
 from .values import duration_of, list_of
 
@@ -41,7 +41,7 @@ _RANGES = (
     ("min_nodes", 0, 10**6),
     ("min_tolerance", 0, 1000),
 )
-_MAX_DURATIONS = {"absent_for": 7 * A_DAY, "confirmation_interval": A_DAY}
+_MAX_DURATIONS = {"absent_for": 7 * SECONDS_PER_DAY, "confirmation_interval": SECONDS_PER_DAY}
 _DRIVER_SPECIFIC = ("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead")
 _WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
 # The etcd driver distinguishes members of the same name as "name (id)", and patterns are split at that space.
@@ -53,7 +53,7 @@ _DEFAULT_ABSENCE_TABLE = 600.0
 
 
 def policy_of(
-    given: Mapping[str, Any], config: Mapping[str, Any], may_lack_live: bool = False, keeps_table: bool = False
+    given: Mapping[str, Any], config: Mapping[str, Any], may_omit_live_members: bool = False, keeps_table: bool = False
 ) -> Policy:
     """Validate the policy and fill in its defaults.
 
@@ -61,7 +61,7 @@ def policy_of(
     with ``node_basename_label``, is ``<node_basename>@*`` with a basename, and is empty without either.
 
     :param config: the strategy's config, for the basename options and ``include_not_ready``.
-    :param may_lack_live: whether the source may omit live members, which gives ``absent_for`` a default for them.
+    :param may_omit_live_members: if true, ``absent_for`` has a default for live members.
     :param keeps_table: whether the cluster keeps a member table.
     :raises OptionError: a value is out of range.
     """
@@ -96,7 +96,7 @@ def policy_of(
         written_scope=tuple(scope),
         include_not_ready=bool(config.get("include_not_ready")),
         scope_of_nodes=of_nodes,
-        absent_for_live=values.get("absent_for", _DEFAULT_ABSENCE_LIVE if may_lack_live else 0.0),
+        absent_for_live=values.get("absent_for", _DEFAULT_ABSENCE_LIVE if may_omit_live_members else 0.0),
     )
 
 

@@ -87,7 +87,9 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     overridden = options.check_nodes(driver_config, _checked_nodes(driver, options, source))
     options.check_source(driver_config, source.strategy, strategy_options)
     preset = driver_config[options.other_driver] if options.other_driver else None
-    policy = policy_of(params.get("policy") or {}, source.config, strategy_options.may_lack_live, options.keeps_table)
+    policy = policy_of(
+        params.get("policy") or {}, source.config, strategy_options.may_omit_live_members, options.keeps_table
+    )
     check_protect(policy.protect)
     used = drivers.options_of(preset or driver).policy
     return Topology(

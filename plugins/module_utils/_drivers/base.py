@@ -44,7 +44,7 @@ from .._model.plan import Action, Stage
 from .._model.readiness import Readiness
 from .._rules.base import Rules
 
-Report = Callable[[Action, Outcome], None]
+OutcomeCallback = Callable[[Action, Outcome], None]
 """The callback that takes the outcome of an action."""
 Problems = Mapping[Action, Optional[str]]
 """For each action the reason why it failed, or None if it is done."""
@@ -98,7 +98,7 @@ class Driver:
         """Observe repeatedly until ``done`` holds or the driver's own limit is reached; return the last observation."""
         raise NotImplementedError
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Perform the actions of a stage, and report the outcome of each action that was started.
 
         A prune must be verified on the remaining members. For links, a stage has either only prunes or only connects.
@@ -128,7 +128,7 @@ class Driver:
         raise NotImplementedError
 
 
-def report_problems(problems: Problems, report: Report) -> None:
+def report_problems(problems: Problems, report: OutcomeCallback) -> None:
     """Report each action as ``Failed`` if it has a problem, and otherwise as ``Done``."""
     for action, problem in problems.items():
         report(action, Done() if problem is None else Failed(problem))

@@ -20,28 +20,28 @@ from functools import partial
 from typing import AbstractSet, Callable, Generic, Hashable, Iterable, Mapping, NamedTuple, Optional, Sequence, Union
 
 from .._io.net import resolve_host
-from .._model.endpoints import endpoint_in
+from .._model.endpoints import try_parse_endpoint
 from .._model.errors import ClusterError, UnreachableError
 from .._model.member_table import DEAD, MemberTable
 from .._model.nodes import TERMINATING, Node
 from .._model.observation import Observation, Unreachable
 from .._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from .._model.plan import PRUNE, Action, Stage
-from .._rules.tables.voting import Table
-from .base import Driver, Report
+from .._rules.tables.voting import VotingRules
+from .base import Driver, OutcomeCallback
 from .common.atomic import apply_and_report
-from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, host_of, is_foreign, main_list
-from .common.polling import observe_until_settled, until
+from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, authoritative_report, host_of, is_foreign
+from .common.polling import observe_until_settled, poll_until
 
 _POLL = 0.5
 _RETRY_POLL = 0.25
-_SLOW = 0.25
+_FALLBACK_DELAY = 0.25
 """Seconds after which a member that has not responded is also queried at its own address, so both waits overlap."""
-_ELECTION = 8.0
+_ELECTION_TIMEOUT = 8.0
 """Seconds for the election of a leader."""
-_RETRY = 8.0
+_RETRY_TIMEOUT = 8.0
 """Seconds for which a change is retried while the cluster refuses it temporarily."""
-_AGREE = 10.0
+_PROPAGATION_TIMEOUT = 10.0
 """Seconds for all members to show a change."""
 _LISTED_TWICE = (
     "it has the same member id or address as {}: list each server once (with strategy dns, set config.types to A or "
@@ -82,9 +82,9 @@ class TableDriver(Driver, Generic[R]):
     system: str
     needs_leader = True
 
-    _rules: Table
+    _rules: VotingRules
 
-    def __init__(self, rules: Table, timeout: float, lost: AbstractSet[str] = frozenset()) -> None:
+    def __init__(self, rules: VotingRules, timeout: float, lost: AbstractSet[str] = frozenset()) -> None:
         self._rules = rules
         self.timeout = timeout
         self.table: Optional[MemberTable] = None
@@ -113,7 +113,7 @@ class TableDriver(Driver, Generic[R]):
 
     # What a driver may override.
 
-    def place_of(self, node: Node) -> Hashable:
+    def connection_key(self, node: Node) -> Hashable:
         """Return what identifies the connection to a node. Nodes at the same place are read once."""
         return host_of(node), node.port
 
@@ -124,9 +124,11 @@ class TableDriver(Driver, Generic[R]):
         """
         return {node.name: NodePorts(node.known_port, node.peer_port) for node in desired}
 
-    def own_nodes(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
+    def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
         """Return where a started member may respond, according to the member list."""
-        return [Node(member.own_name, one.host, port=one.port) for one in map(endpoint_in, member.clients) if one]
+        return [
+            Node(member.own_name, one.host, port=one.port) for one in map(try_parse_endpoint, member.clients) if one
+        ]
 
     async def read_connections(self, node: Node, report: R) -> Optional[AbstractSet[str]]:
         """Return the ids of the members that this member is connected to.
@@ -142,12 +144,12 @@ class TableDriver(Driver, Generic[R]):
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Read the desired nodes and the other members, and build the table.
 
-        An override reads with :meth:`read_all`, and passes what it found to :meth:`remember`.
+        An override reads with :meth:`read_all`, and passes what it found to :meth:`store_reports`.
         """
         reports, unreachable, others = await self._read_with_others(desired)
-        main = main_list(reports.values())
+        main = authoritative_report(reports.values())
         if not main:
-            self.remember((), {})
+            self.store_reports((), {})
             return Observation({}, {**unreachable, **dict.fromkeys(reports, Unreachable(_no_list(reports)))})
         nodes = {node.name: node for node in desired}
         strangers = {name: report for name, report in reports.items() if is_foreign(report, main)}
@@ -180,7 +182,9 @@ class TableDriver(Driver, Generic[R]):
         wanted = {node.name for node in desired if node.state != TERMINATING}
         table = self.annotate(snapshot.table(self.system, wanted, self.needs_leader), snapshot)
         blank = {name: (nodes[name], report) for name, report in strangers.items() if report.blank}
-        self.remember(main.members, {**blank, **{snapshot.names[number]: one for number, one in responding.items()}})
+        self.store_reports(
+            main.members, {**blank, **{snapshot.names[number]: one for number, one in responding.items()}}
+        )
         for entry in table.entries:
             if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
                 why = unreachable[entry.name]
@@ -203,7 +207,7 @@ class TableDriver(Driver, Generic[R]):
     ) -> Observation:
         return await observe_until_settled(lambda: self._observe(desired, in_scope), done, _POLL)
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         for action in stage:
             await apply_and_report(action, partial(self._change, action, desired), report)
 
@@ -213,13 +217,13 @@ class TableDriver(Driver, Generic[R]):
 
     def has_timed_out(self, node: Node) -> bool:
         """Return True if the node has timed out in this run, so that it is not read again."""
-        return self.place_of(node) in self._timed_out
+        return self.connection_key(node) in self._timed_out
 
     def responding_node(self, name: str) -> Optional[Node]:
         """Return where a member responded in the last observation, or None if it did not."""
         return self._responding[name][0] if name in self._responding else None
 
-    def remember(self, members: Sequence[Member], responding: Mapping[str, tuple[Node, R]]) -> None:
+    def store_reports(self, members: Sequence[Member], responding: Mapping[str, tuple[Node, R]]) -> None:
         """Keep the authoritative list, and the reports by their names in the plan, for the steps that follow."""
         self._members, self._responding = members, responding
 
@@ -233,7 +237,7 @@ class TableDriver(Driver, Generic[R]):
         A member that its peers cannot reach is observed twice, because they may be about to reconnect.
         """
         now = asyncio.get_running_loop().time
-        deadline = now() + _ELECTION
+        deadline = now() + _ELECTION_TIMEOUT
         while True:
             observation = await self.read_cluster(desired, in_scope)
             self.table = table = observation.member_table
@@ -246,7 +250,7 @@ class TableDriver(Driver, Generic[R]):
             await asyncio.sleep(_POLL)
 
     async def _read(self, node: Node) -> Union[R, Unreachable]:
-        place = self.place_of(node)
+        place = self.connection_key(node)
         if place in self._timed_out:
             return self._timed_out[place]
         now = asyncio.get_running_loop().time
@@ -271,7 +275,7 @@ class TableDriver(Driver, Generic[R]):
         reads: dict[Hashable, asyncio.Future[Union[R, Unreachable]]] = {}
 
         def read(node: Node) -> asyncio.Future[Union[R, Unreachable]]:
-            place = self.place_of(node)
+            place = self.connection_key(node)
             if place not in reads:
                 reads[place] = asyncio.ensure_future(self._read(node))
             return reads[place]
@@ -281,12 +285,12 @@ class TableDriver(Driver, Generic[R]):
             pending = set(reads.values())
             while True:
                 if pending:
-                    _done, pending = await asyncio.wait(pending, timeout=_SLOW)
+                    _done, pending = await asyncio.wait(pending, timeout=_FALLBACK_DELAY)
                 reports, unreachable = _separated((node, task.result()) for node, task in listed if task.done())
-                main = main_list(reports.values())
+                main = authoritative_report(reports.values())
                 answered = {report.id for report in reports.values() if main and not is_foreign(report, main)}
                 absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
-                own = [(one.id, node, read(node)) for one in absent for node in self.own_nodes(one, desired)]
+                own = [(one.id, node, read(node)) for one in absent for node in self.listed_endpoints(one, desired)]
                 if not pending:
                     break
             others = {}
@@ -342,7 +346,7 @@ class TableDriver(Driver, Generic[R]):
 
     async def _apply_with_retry(self, step: Step) -> Outcome:
         now = asyncio.get_running_loop().time
-        deadline = now() + _RETRY
+        deadline = now() + _RETRY_TIMEOUT
         while True:
             try:
                 return await self.apply(step)
@@ -379,7 +383,7 @@ class TableDriver(Driver, Generic[R]):
             listing = [number in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
             return bool(listing) and is_removal not in listing
 
-        if await until(all_show_change, _AGREE):
+        if await poll_until(all_show_change, _PROPAGATION_TIMEOUT):
             return None
         return Unknown(f"some members still {'list it' if is_removal else 'do not list it'}")
 

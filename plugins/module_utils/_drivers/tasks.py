@@ -16,12 +16,12 @@ from .._model.observation import Observation, Unreachable, View
 from .._model.options import DriverOptions
 from .._model.plan import PRUNE, Action, Stage
 from .._rules.base import Rules
-from .base import Driver, Problems, Report, report_problems
+from .base import Driver, OutcomeCallback, Problems, report_problems
 
 CONNECT, DISCONNECT = "connect", "disconnect"
 MAX_POLLS = 5
 """How many times the views are read while waiting for an action to take effect."""
-PAUSE = 1.0
+POLL_INTERVAL = 1.0
 """Seconds between two reads."""
 OPTIONS = DriverOptions()
 
@@ -63,10 +63,10 @@ class TaskDriver(Driver):
         for _attempt in range(1, MAX_POLLS):
             if done(seen):
                 break
-            seen = self._read_views(desired, PAUSE)
+            seen = self._read_views(desired, POLL_INTERVAL)
         return seen
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Run the tasks for a whole stage. They loop over its actions, so all outcomes are reported together."""
         self.forget_views()
         if stage[0].kind == PRUNE:

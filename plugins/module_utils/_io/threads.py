@@ -13,7 +13,7 @@ from typing import Any, Callable, TypeVar
 T = TypeVar("T")
 
 
-def in_a_thread(function: Callable[[], T]) -> Future[T]:
+def start_daemon_thread(function: Callable[[], T]) -> Future[T]:
     """Run ``function`` in a daemon thread and return its future.
 
     Unlike an executor's thread, a daemon thread delays neither the end of an event loop nor process exit, so an
@@ -33,7 +33,7 @@ def run_with_timeout(seconds: float, function: Callable[[], T], abort: Callable[
     :param abort: called on timeout to stop the function, so that stuck threads do not accumulate.
     :raises TimeoutError: the function did not finish in time.
     """
-    future = in_a_thread(function)
+    future = start_daemon_thread(function)
     try:
         wait([future], seconds)
         if not future.done():
@@ -57,4 +57,4 @@ def to_thread(function: Callable[[], T]) -> asyncio.Future[T]:
     The event loop's own executor has few threads and is joined at shutdown, so a stuck call would delay other work and
     then the exit. A caller that stops waiting cancels the future, and may then close the loop.
     """
-    return asyncio.wrap_future(in_a_thread(function))
+    return asyncio.wrap_future(start_daemon_thread(function))

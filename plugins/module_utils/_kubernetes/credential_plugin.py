@@ -27,7 +27,7 @@ from typing import Any, Callable, Collection, Hashable, Mapping, NamedTuple, Opt
 
 from .._io.sharing import shared
 from .._io.text import masked, one_line
-from .._io.threads import in_a_thread
+from .._io.threads import start_daemon_thread
 from .._model.errors import DiscoveryError
 from .kubeconfig_files import MalformedError, get_string
 from .kuberc import why_not_allowed
@@ -36,7 +36,7 @@ PLUGIN_TIMEOUT = 60.0
 """Timeout of a credential plugin, in seconds. It is long because some plugins call a cloud API and retry."""
 _MAX_BYTES = 1024 * 1024
 _CHUNK = 64 * 1024
-_LONGEST_LINE = 8192
+_MAX_LINE_LENGTH = 8192
 _EXTENSION = "client.authentication.k8s.io/exec"
 _CLUSTER_INFO_KEYS = ("server", "tls-server-name", "insecure-skip-tls-verify", "proxy-url", "disable-compression")
 # Any long word in the plugin's output may be a token. Short words of prose are not masked.
@@ -251,7 +251,7 @@ def _stderr_summary(stderr: str, known: Sequence[str]) -> str:
     """Return the first meaningful line of standard error, masked. In a Python traceback, that is the exception."""
     for line in stderr.splitlines():
         if line.strip() and not line[0].isspace() and not line.startswith("Traceback "):
-            return f": {one_line(masked(line[:_LONGEST_LINE], known))}"
+            return f": {one_line(masked(line[:_MAX_LINE_LENGTH], known))}"
     return ""
 
 
@@ -300,7 +300,7 @@ class _CredentialCache:
         with self._lock:
             self._runs = {key: entry for key, entry in self._runs.items() if entry.is_reusable}
             if plugin not in self._runs:
-                self._runs[plugin] = _PluginRun(time.monotonic(), in_a_thread(run))
+                self._runs[plugin] = _PluginRun(time.monotonic(), start_daemon_thread(run))
             return self._runs[plugin].answer
 
     def forget(self, tokens: Collection[str]) -> None:
@@ -322,7 +322,7 @@ def _cached(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
     return runs.get_or_start(plugin, run).result() if runs else run()
 
 
-def forget_tokens(refused: Collection[str]) -> None:
+def evict_tokens(refused: Collection[str]) -> None:
     """Remove tokens that an API server rejected from the cache, so that their plugins run again."""
     runs = shared(_CredentialCache)
     if runs:

@@ -20,10 +20,10 @@ from functools import partial
 from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional, TypeVar
 from urllib.parse import urlencode
 
-from .._io.threads import in_a_thread, run_with_timeout
+from .._io.threads import run_with_timeout, start_daemon_thread
 from .._model.errors import ClusterError, DiscoveryError, OptionError
 from .auth import ApiConnection
-from .credential_plugin import forget_tokens
+from .credential_plugin import evict_tokens
 from .diagnostics import disconnect_advice, http_error_advice, path_advice, root_cause, status_message, tls_advice
 from .list_connection import ListConnection, list_connection
 from .resources import RESOURCES, Resource, drop_unused_fields, page_of, peek_continue_token
@@ -76,7 +76,7 @@ class ListRequest:
     def resource(self) -> Resource:
         return RESOURCES[self.lookup]
 
-    def what(self, verb: str = "list") -> str:
+    def describe(self, verb: str = "list") -> str:
         return f"{verb} {self.resource.plural} in namespace {self.namespace!r}"
 
     def path(self, continue_token: str = "") -> str:
@@ -98,7 +98,7 @@ class ListRequest:
         return f"{self.resource.prefix}/namespaces/{self.namespace}/{self.resource.plural}?{urlencode(query)}"
 
 
-class ApiAnswer(NamedTuple):
+class ApiResponse(NamedTuple):
     status: int
     body: bytes
     headers: Mapping[str, str]
@@ -119,7 +119,7 @@ def list_all(
     :raises ApiError: any page failed.
     :raises OptionError: the API server refuses a selector.
     """
-    with translated_errors(connection, listing.what(), listing.timeout), list_connection(
+    with translated_errors(connection, listing.describe(), listing.timeout), list_connection(
         connection
     ) as shared_connection:
         return _read_pages(
@@ -132,14 +132,14 @@ def _read_pages(
     config: Mapping[str, Any],
     listing: ListRequest,
     take: Callable[[list[Any]], T],
-    get: Callable[[str, int], ApiAnswer],
+    get: Callable[[str, int], ApiResponse],
     pages: Optional[int],
 ) -> list[T]:
     budget = MAX_BYTES
     for _restart in range(MAX_RESTARTS + 1):
         results: list[T] = []
         token = ""
-        next_page: Optional[Future[ApiAnswer]] = None
+        next_page: Optional[Future[ApiResponse]] = None
         for page in range(1, MAX_PAGES + 1):
             answer = next_page.result() if next_page else get(listing.path(token), budget)
             if answer.status == _GONE and token:
@@ -149,20 +149,20 @@ def _read_pages(
             budget -= len(answer.body)
             # Prefetch the next page: the server needs as long to produce it as this page needs to be decoded.
             peeked_token = "" if page in (pages, MAX_PAGES) else peek_continue_token(answer.body)
-            next_page = in_a_thread(partial(get, listing.path(peeked_token), budget)) if peeked_token else None
+            next_page = start_daemon_thread(partial(get, listing.path(peeked_token), budget)) if peeked_token else None
             items, token = read_page(listing, answer, page_of)
             if next_page and token != peeked_token:
                 raise ApiError(
-                    f"{listing.what()}: a page has two continue tokens; check whether config.host is a proxy", 200
+                    f"{listing.describe()}: a page has two continue tokens; check whether config.host is a proxy", 200
                 )
             results.append(take(items))
             del answer, items  # free them before the next page is read
             if not token or page == pages:
                 return results
         else:
-            raise ApiError(f"{listing.what()}: more than {MAX_PAGES} pages; increase config.page_size", 200)
+            raise ApiError(f"{listing.describe()}: more than {MAX_PAGES} pages; increase config.page_size", 200)
     raise ApiError(
-        f"{listing.what()}: the list expired {MAX_RESTARTS + 1} times in a row before its last page was read (410 "
+        f"{listing.describe()}: the list expired {MAX_RESTARTS + 1} times in a row before its last page was read (410 "
         "Gone); increase config.page_size",
         _GONE,
     )
@@ -170,7 +170,7 @@ def _read_pages(
 
 def _get(
     connection: ApiConnection, listing: ListRequest, shared_connection: ListConnection, path: str, budget: int
-) -> ApiAnswer:
+) -> ApiResponse:
     """Request one page. Like client-go, honour ``Retry-After``, as long as the timeout allows."""
     deadline = time.monotonic() + listing.timeout
     answer = _get_once(connection, listing, shared_connection, path, budget)
@@ -199,18 +199,18 @@ def retry_delay(status: int, headers: Mapping[str, str]) -> Optional[float]:
 
 def _get_once(
     connection: ApiConnection, listing: ListRequest, shared_connection: ListConnection, path: str, budget: int
-) -> ApiAnswer:
+) -> ApiResponse:
     import urllib3
 
     deadline = time.monotonic() + listing.timeout
 
-    def request(read_timeout: float = listing.timeout) -> ApiAnswer:
+    def request(read_timeout: float = listing.timeout) -> ApiResponse:
         with send(
             shared_connection.used_by(connection), path, urllib3.Timeout(total=listing.timeout, read=read_timeout)
         ) as response:
-            return read_answer(listing, response, budget, deadline)
+            return read_response(listing, response, budget, deadline)
 
-    def retry_if_dropped() -> ApiAnswer:
+    def retry_if_dropped() -> ApiResponse:
         """Send the request, and retry once if the idle connection was dropped.
 
         A server may close an idle connection (RFC 9112 section 9.5), and a failover drops it without notice.
@@ -243,11 +243,11 @@ def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
         preload_content=False,
     )
     if response.status == 401:
-        forget_tokens(connection.secrets)
+        evict_tokens(connection.secrets)
     return response
 
 
-def read_answer(listing: ListRequest, response: Any, budget: int, deadline: float) -> ApiAnswer:
+def read_response(listing: ListRequest, response: Any, budget: int, deadline: float) -> ApiResponse:
     """Read the body of a response, within a size limit and a deadline.
 
     :param budget: the maximum size of a successful response's body, in bytes.
@@ -259,9 +259,9 @@ def read_answer(listing: ListRequest, response: Any, budget: int, deadline: floa
     body = _body(response, limit, deadline)
     if len(body) > limit and response.status == 200:
         raise ApiError(
-            f"{listing.what()}: the response is larger than {MAX_BYTES >> 20} MiB; narrow config.selector", 200
+            f"{listing.describe()}: the response is larger than {MAX_BYTES >> 20} MiB; narrow config.selector", 200
         )
-    return ApiAnswer(response.status, body, response.headers)
+    return ApiResponse(response.status, body, response.headers)
 
 
 @contextlib.contextmanager
@@ -308,7 +308,7 @@ def _body(response: Any, limit: int, deadline: float) -> bytes:
     return b"".join(chunks)
 
 
-def read_page(listing: ListRequest, answer: ApiAnswer, read: Callable[[Any, Resource], T]) -> T:
+def read_page(listing: ListRequest, answer: ApiResponse, read: Callable[[Any, Resource], T]) -> T:
     """Decode the JSON of one page and parse it with ``read``.
 
     :param read: parses the payload, and raises DiscoveryError if it is invalid.
@@ -317,11 +317,11 @@ def read_page(listing: ListRequest, answer: ApiAnswer, read: Callable[[Any, Reso
     try:
         return read(json.loads(answer.body, object_hook=drop_unused_fields), listing.resource)
     except DiscoveryError as error:
-        raise ApiError(f"{listing.what()}: {error}", 200) from None
+        raise ApiError(f"{listing.describe()}: {error}", 200) from None
     except (ValueError, RecursionError):
         content = answer.headers.get("Content-Type") or "no content type"
         raise ApiError(
-            f"{listing.what()}: the response is not JSON ({content[:80]!r}, {len(answer.body)} bytes); check that "
+            f"{listing.describe()}: the response is not JSON ({content[:80]!r}, {len(answer.body)} bytes); check that "
             "config.host is the API server and not a proxy",
             200,
         ) from None
@@ -331,7 +331,7 @@ def error_for_response(
     connection: ApiConnection,
     config: Mapping[str, Any],
     listing: ListRequest,
-    answer: ApiAnswer,
+    answer: ApiResponse,
     verb: str = "list",
 ) -> ClusterError:
     """Build the error for a response other than 200: OptionError for an invalid selector, otherwise ApiError."""
@@ -341,12 +341,12 @@ def error_for_response(
     if answer.status == 400 and selectors and not explained:
         option = selectors[-1] if "field" in message else selectors[0]
         return OptionError(f"config.{option}", f"{config[option]!r} is refused by the API server: {message}")
-    problem = f"{listing.what(verb)}: {connection.host} answered {answer.status}: {message}"
+    problem = f"{listing.describe(verb)}: {connection.host} answered {answer.status}: {message}"
     advice = f"; {explained}" if explained else _advice(connection, listing, answer, verb)
     return ApiError(problem + advice, answer.status, requested_delay(answer.headers))
 
 
-def _advice(connection: ApiConnection, listing: ListRequest, answer: ApiAnswer, verb: str) -> str:
+def _advice(connection: ApiConnection, listing: ListRequest, answer: ApiResponse, verb: str) -> str:
     resource, status = listing.resource, answer.status
     if status == 403:
         return (

@@ -30,7 +30,7 @@ from .._io.text import one_line
 from .._io.threads import to_thread
 from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
 from .auth import USER_AGENT, ApiConnection, connect
-from .credential_plugin import forget_tokens
+from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, is_pod_not_found, status_message, tls_advice
 from .pods import Pod
 
@@ -101,7 +101,7 @@ class ApiServer:
             problem = f"{host} did not respond in time"
         except InvalidStatus as error:
             if error.response.status_code == 401:
-                forget_tokens(self.connection.secrets)
+                evict_tokens(self.connection.secrets)
             problem = self._refusal(pod, error.response)
             is_gone = is_pod_not_found(bytes(error.response.body or b""), pod.name)
         except ssl.SSLError as error:

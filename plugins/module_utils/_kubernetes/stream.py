@@ -15,7 +15,7 @@ from typing import Any, Callable, Iterator, Mapping, NamedTuple, Optional
 
 MAX_LINE = 8 * 1024 * 1024
 FIRST_DELAY = 1.0
-LONGEST_DELAY = 30.0
+MAX_DELAY = 30.0
 BOOKMARK, ERROR = "BOOKMARK", "ERROR"
 _TYPES = ("ADDED", "MODIFIED", "DELETED", BOOKMARK, ERROR)
 # The API defines resourceVersion as opaque, but it must be usable in the next request's URL.
@@ -112,5 +112,5 @@ class Backoff:
 
     def delay(self, requested: float = 0.0) -> float:
         """Return the seconds to wait before the next attempt: at least ``requested``, the server's Retry-After."""
-        delay, self._next = self._next, min(2 * self._next, LONGEST_DELAY)
+        delay, self._next = self._next, min(2 * self._next, MAX_DELAY)
         return max(delay * (1 - self._random() / 2), requested)

@@ -15,7 +15,7 @@ from .._io.threads import to_thread
 from .._model.errors import ClusterError, DiscoveryError
 from .abortable_connection import AbortableConnection
 from .list_requests import ApiError, ListRequest
-from .stream import LONGEST_DELAY, Backoff, WatchEvent
+from .stream import MAX_DELAY, Backoff, WatchEvent
 from .watch_attempt import WatchAttempt, WatchTimeoutError
 
 MIN_HEALTHY_SECONDS = 1.0
@@ -26,7 +26,7 @@ _GONE = 410
 Callback = Callable[[], None]
 LabelValues = Tuple[str, ...]
 """The values that the watched labels have on one object."""
-Changed = Callable[[AbstractSet[LabelValues]], None]
+ChangeCallback = Callable[[AbstractSet[LabelValues]], None]
 OnMessage = Callable[[str], None]
 
 
@@ -89,7 +89,7 @@ class Watch:
         self,
         config: Mapping[str, Any],
         listing: ListRequest,
-        changed: Changed,
+        changed: ChangeCallback,
         reporter: ErrorListener,
         labels: Sequence[str] = (),
     ) -> None:
@@ -129,7 +129,7 @@ class Watch:
 
     def _mark_healthy(self) -> None:
         self._has_worked = True
-        self._reporter.report_working(self._listing.what("watch"))
+        self._reporter.report_working(self._listing.describe("watch"))
 
     def _next_delay(self, attempt: WatchAttempt, error: Optional[ClusterError]) -> float:
         """Process the outcome of a watch attempt, and return the seconds to wait before the next attempt.
@@ -139,7 +139,7 @@ class Watch:
         status = error.status if isinstance(error, ApiError) else None
         if attempt.lasted >= MIN_HEALTHY_SECONDS:
             self._mark_healthy()
-            if attempt.lasted >= LONGEST_DELAY:
+            if attempt.lasted >= MAX_DELAY:
                 self._backoff.reset()
             # Servers, load balancers and proxies routinely close streams every few minutes. No event is lost.
             is_routine = isinstance(error, ApiError) and not isinstance(error, WatchTimeoutError) and status is None
@@ -150,7 +150,7 @@ class Watch:
             return 0.0
         if error is None:
             error = ApiError(
-                f"{self._listing.what('watch')}: the stream closed immediately; check for a proxy that does not"
+                f"{self._listing.describe('watch')}: the stream closed immediately; check for a proxy that does not"
                 " support watches"
             )
         if not isinstance(error, DiscoveryError) and not self._has_worked:
@@ -158,7 +158,7 @@ class Watch:
         if status is not None:
             self._version = ""
         self._may_have_missed_events = True
-        self._reporter.report_error(self._listing.what("watch"), error)
+        self._reporter.report_error(self._listing.describe("watch"), error)
         return self._backoff.delay(error.delay if isinstance(error, ApiError) else 0.0)
 
 
@@ -169,7 +169,7 @@ class _CallbackRelay:
     when the attempt ends.
     """
 
-    def __init__(self, opened: Callback, changed: Changed, healthy: Callback, labels: Sequence[str]) -> None:
+    def __init__(self, opened: Callback, changed: ChangeCallback, healthy: Callback, labels: Sequence[str]) -> None:
         self._labels = labels
         self._loop = asyncio.get_running_loop()
         self._on_opened = opened

@@ -25,8 +25,8 @@ from .list_requests import (
     ApiError,
     ListRequest,
     error_for_response,
-    read_answer,
     read_page,
+    read_response,
     send,
     translated_errors,
 )
@@ -88,7 +88,7 @@ class WatchAttempt:
         """
         # Connect again for each attempt, because tokens and certificates are rotated during a long watch.
         connection = connect(self._config)
-        with translated_errors(connection, self._listing.what("watch"), self._listing.timeout):
+        with translated_errors(connection, self._listing.describe("watch"), self._listing.timeout):
             pool = connection.pool.connection_from_url(connection.host)
         try:
             self._abortable.attach_to_pool(pool)
@@ -110,9 +110,9 @@ class WatchAttempt:
         self._abortable.set_time_limit(listing.timeout)
         deadline = time.monotonic() + listing.timeout
         timeout = urllib3.Timeout(total=listing.timeout)
-        translated = translated_errors(connection, listing.what(), listing.timeout)
+        translated = translated_errors(connection, listing.describe(), listing.timeout)
         with translated, send(connection, listing.path(), timeout) as response:
-            answer = read_answer(listing, response, MAX_BYTES, deadline)
+            answer = read_response(listing, response, MAX_BYTES, deadline)
         if answer.status != 200:
             raise error_for_response(connection, self._config, listing, answer)
         return read_page(listing, answer, version_of)
@@ -124,12 +124,12 @@ class WatchAttempt:
         seconds = random.SystemRandom().randint(*WATCH_TIMEOUT_RANGE)
         stream_timeout = seconds + listing.timeout
         self._abortable.set_time_limit(listing.timeout)
-        with translated_errors(connection, listing.what("watch"), listing.timeout):
+        with translated_errors(connection, listing.describe("watch"), listing.timeout):
             path = listing.watch_path(self.version, seconds)
             response = send(connection, path, urllib3.Timeout(connect=listing.timeout, read=stream_timeout))
             if response.status != 200:
                 with response:
-                    answer = read_answer(listing, response, MAX_BYTES, time.monotonic() + listing.timeout)
+                    answer = read_response(listing, response, MAX_BYTES, time.monotonic() + listing.timeout)
                 raise error_for_response(connection, self._config, listing, answer, "watch")
         with response:
             self._abortable.set_time_limit(stream_timeout)
@@ -141,7 +141,7 @@ class WatchAttempt:
         import urllib3
 
         decoder, read = WatchDecoder(), _reader(response)
-        what = f"{self._listing.what('watch')}: {connection.host}"
+        what = f"{self._listing.describe('watch')}: {connection.host}"
         try:
             while data := read():
                 for event in decoder.feed(data):
@@ -153,7 +153,7 @@ class WatchAttempt:
 
     def _handle(self, connection: ApiConnection, event: WatchEvent) -> None:
         if event.type == ERROR:
-            problem = f"{self._listing.what('watch')}: {connection.host} ended the watch with {event.code}: "
+            problem = f"{self._listing.describe('watch')}: {connection.host} ended the watch with {event.code}: "
             raise ApiError(problem + sanitized(connection, event.status.get("message")), event.code or 500)
         self.version = event.version
         if event.type != BOOKMARK:
@@ -162,11 +162,11 @@ class WatchAttempt:
     def _timeout_error(self, connection: ApiConnection) -> WatchTimeoutError:
         if self.opened_at is None:
             return WatchTimeoutError(
-                f"{self._listing.what('watch')}: {connection.host} gave no answer within {self._listing.timeout:g} s "
-                "(config.timeout)"
+                f"{self._listing.describe('watch')}: {connection.host} gave no answer within "
+                f"{self._listing.timeout:g} s (config.timeout)"
             )
         return WatchTimeoutError(
-            f"{self._listing.what('watch')}: {connection.host} did not close the watch at its timeout, so the"
+            f"{self._listing.describe('watch')}: {connection.host} did not close the watch at its timeout, so the"
             " connection is presumed dead"
         )
 

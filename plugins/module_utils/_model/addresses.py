@@ -60,13 +60,13 @@ def ip_of(text: str) -> Ip:
         raise ValueError(f"{text!r} is not an IP address") from None
 
 
-def text_of(ip: Ip) -> str:
+def format_address(ip: Ip) -> str:
     """Format an address by RFC 5952, including section 5 on IPv4-mapped addresses, which Python follows from 3.13."""
     version, number = ip
     if version == 4:
         return socket.inet_ntop(socket.AF_INET, number.to_bytes(4, "big"))
     if _has_prefix(number, _MAPPED):
-        return f"::ffff:{text_of(Ip(4, number & _IPV4))}"
+        return f"::ffff:{format_address(Ip(4, number & _IPV4))}"
     return str(ipaddress.IPv6Address(number))
 
 
@@ -77,7 +77,7 @@ def canonical(text: Any) -> Optional[str]:
     if _is_plain_ipv4(text) or _is_plain_ipv6(text):
         return text
     try:
-        return text_of(ip_of(text))
+        return format_address(ip_of(text))
     except ValueError:
         return None
 
@@ -109,7 +109,7 @@ def normalize_address(text: str) -> str:
         return text
     address, percent, zone = text.partition("%")
     try:
-        return f"{text_of(ip_of(address))}{percent}{zone}"
+        return f"{format_address(ip_of(address))}{percent}{zone}"
     except ValueError:
         return text
 
@@ -128,7 +128,7 @@ def why_unusable(ip: Ip) -> Optional[str]:
     return "it is not a unicast address" if is_not_unicast else None
 
 
-def usable(texts: Sequence[str]) -> Sequence[str]:
+def usable_addresses(texts: Sequence[str]) -> Sequence[str]:
     """Return the addresses at which a host can be reached."""
     if not any(map(_MAY_BE_UNUSABLE, texts)):
         return texts

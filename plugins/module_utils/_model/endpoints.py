@@ -65,7 +65,7 @@ def parse_endpoint(text: str) -> Endpoint:
     return Endpoint(host, port_of(port), scheme.lower() if is_url else None)
 
 
-def endpoint_in(text: str) -> Optional[Endpoint]:
+def try_parse_endpoint(text: str) -> Optional[Endpoint]:
     """Parse like :func:`parse_endpoint`, but return None for text that is not an endpoint."""
     try:
         return parse_endpoint(text)
@@ -97,7 +97,7 @@ def with_whole_passwords(entries: Sequence[Any]) -> list[Any]:
 
 
 def _is_url(text: str) -> bool:
-    endpoint = endpoint_in(text)
+    endpoint = try_parse_endpoint(text)
     return endpoint is not None and ("." in endpoint.host or ":" in endpoint.host)
 
 

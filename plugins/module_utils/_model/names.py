@@ -73,7 +73,7 @@ def check_basename(option: str, text: Any) -> None:
         )
 
 
-def name_of(option: str, basename: Optional[str], host: str) -> str:
+def build_node_name(option: str, basename: Optional[str], host: str) -> str:
     """Build the name of a node that a strategy found.
 
     :param basename: the part before the ``@``, or None for non-Erlang systems that name nodes by ``host`` alone.

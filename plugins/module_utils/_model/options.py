@@ -19,7 +19,7 @@ Spec = Mapping[str, Mapping[str, Any]]
 
 CALLS = ("connect", "disconnect", "list_nodes")
 FENCE = "fence"
-A_DAY = 86400
+SECONDS_PER_DAY = 86400
 DURATION = "duration"
 """The option type for durations. Ansible sees a string, which is later parsed into seconds."""
 
@@ -78,8 +78,8 @@ def _check_port(option: str, value: int) -> None:
 
 
 def _check_positive(option: str, value: float) -> None:
-    if not 0 < value <= A_DAY:
-        raise OptionError(option, f"{value!r} must be greater than 0 and at most {A_DAY}")
+    if not 0 < value <= SECONDS_PER_DAY:
+        raise OptionError(option, f"{value!r} must be greater than 0 and at most {SECONDS_PER_DAY}")
 
 
 @dataclass(frozen=True)
@@ -157,7 +157,7 @@ class StrategyOptions(Options):
     uses_kubernetes_api: bool = False
 
     @property
-    def may_lack_live(self) -> bool:
+    def may_omit_live_members(self) -> bool:
         """Whether a complete answer may omit a live member, which then must be absent for minutes before a prune."""
         return self.samples or self.lacks_not_ready
 

@@ -21,7 +21,7 @@ time.
 """
 
 
-def minutes(seconds: int) -> str:
+def format_minutes(seconds: int) -> str:
     """Format seconds as whole minutes for a message."""
     return f"{seconds // 60} minutes"
 

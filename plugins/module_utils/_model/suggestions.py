@@ -25,7 +25,7 @@ def edit_distance(one: str, other: str) -> int:
     return min(replaced, sum(max(len(old), len(new)) for old, new in changes) - moved)
 
 
-def nearest(name: str, known: Iterable[str], most: Optional[int] = None) -> Optional[str]:
+def closest_name(name: str, known: Iterable[str], most: Optional[int] = None) -> Optional[str]:
     """Return the known name with the smallest edit distance, ignoring case. Ties are broken alphabetically.
 
     :param most: the maximum number of edits. The default is a third of the name's length, and at least two. By default
@@ -33,10 +33,10 @@ def nearest(name: str, known: Iterable[str], most: Optional[int] = None) -> Opti
     """
     known = list(known)
     if most is None:
-        typo = nearest(name, known, 1)
+        typo = closest_name(name, known, 1)
         longer = (one for one in sorted(known) if name.lower() in one.lower().split("_"))
         most = max(MAX_TYPO_EDITS, len(name) // 3) if len(name) > _SHORT_NAME_LENGTH else 1
-        return typo or next(longer, None) or nearest(name, known, most)
+        return typo or next(longer, None) or closest_name(name, known, most)
     candidates = (one for one in known if abs(len(one) - len(name)) <= most)
     distance, best = min(((edit_distance(name.lower(), one.lower()), one) for one in candidates), default=(0, None))
     return best if distance <= most else None
@@ -47,7 +47,7 @@ def did_you_mean(name: str, known: Iterable[str], prefix: str = "") -> str:
 
     :param prefix: the text to put before the suggested name.
     """
-    meant = nearest(name, known)
+    meant = closest_name(name, known)
     return f"; did you mean {prefix}{meant}?" if meant else ""
 
 

@@ -144,7 +144,7 @@ class AbsenceCounter:
 
         :param alive: the running members. An unlisted member that is not running may be restarting, so its return to
         the list is not evidence of sampling.
-        :param was_look: whether that discovery counted as a poll.
+        :param was_poll: whether that discovery counted as a poll.
         """
         polls = self.polls
         if polls.last is None or not (members or was_poll):

@@ -13,7 +13,7 @@ from .._model.names import loose_name
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
-from .._model.policy import PRUNE_WINDOW, Absence, Policy, minutes
+from .._model.policy import PRUNE_WINDOW, Absence, Policy, format_minutes
 from .._model.reasons import Reason
 from .._rules.base import Rules
 from .other_membership import why_no_disconnect
@@ -200,7 +200,7 @@ def _refused_individually(
             Reason.OTHER_NAME,
             f"the source lists {misspelt!r}, which may be a misspelling of this member. Correct that entry",
         )
-    unsteady = rules.is_unsteady(name, observation)
+    unsteady = rules.member_obstacle(name, observation)
     if unsteady:
         return _refuse(name, *unsteady)
     if name not in observation.alive:
@@ -285,7 +285,7 @@ def _refused_by_limits(
     going = frozenset(candidates) | recently_pruned
     limit = policy.prune_limit(len(in_scope | recently_pruned))
     if len(going) > limit:
-        within = f" (including {len(recently_pruned)} pruned in the last {minutes(PRUNE_WINDOW)})"
+        within = f" (including {len(recently_pruned)} pruned in the last {format_minutes(PRUNE_WINDOW)})"
         recent = within if recently_pruned else ""
         wait = "wait for the earlier prunes to expire, or " if recently_pruned else ""
         return Reason.MAX_PRUNE, (

@@ -57,7 +57,7 @@ class Executor:
             if not self._store_intent(stage, record):
                 break
             outcomes.update(await self._perform(stage, desired, record))
-            if under_way(outcomes):
+            if pending_nodes(outcomes):
                 break
         return outcomes
 
@@ -122,11 +122,11 @@ class Executor:
             if action.kind == CONNECT and (action.rejoin or isinstance(outcome, Done))
         }
         self._connects += [(now, node) for node in connected]
-        if self._driver.rules.keeps_table and outcomes and not under_way(outcomes):
+        if self._driver.rules.keeps_table and outcomes and not pending_nodes(outcomes):
             self._state.table.clear_intent()
 
 
-def failed(outcomes: Outcomes) -> frozenset[str]:
+def failed_nodes(outcomes: Outcomes) -> frozenset[str]:
     """Return the nodes whose action failed and is not retried in this run.
 
     A failed rejoin is retried: the node was made to leave and must get back in, through another member if necessary.
@@ -136,6 +136,6 @@ def failed(outcomes: Outcomes) -> frozenset[str]:
     )
 
 
-def under_way(outcomes: Outcomes) -> frozenset[str]:
+def pending_nodes(outcomes: Outcomes) -> frozenset[str]:
     """Return the nodes whose action may still happen."""
     return frozenset(action.node for action, outcome in outcomes.items() if isinstance(outcome, (Pending, Unknown)))

@@ -16,9 +16,9 @@ from .._results.events import Emit
 from .._results.history import History
 from .._state.topology_state import TopologyState
 from .._strategies.registry import watch
-from .pace import Backoff, LoopTiming, wait_until_due
 from .reconciler import Reconciler
 from .runs import check_rounds, run
+from .timing import Backoff, LoopTiming, wait_until_due
 
 _GRACE_PERIOD = 120.0
 """Seconds for the last run to finish after the duration is over."""
@@ -26,10 +26,15 @@ HEARTBEAT = 300.0
 """Seconds between two ``alive`` events."""
 
 
-def keep_whole(
-    topology: Topology, max_rounds: int, full: bool, pace: LoopTiming, emit: Emit, state: Optional[TopologyState] = None
+def run_loop(
+    topology: Topology,
+    max_rounds: int,
+    full: bool,
+    timing: LoopTiming,
+    emit: Emit,
+    state: Optional[TopologyState] = None,
 ) -> ModuleResult:
-    """Converge repeatedly for ``pace.duration`` seconds.
+    """Converge repeatedly for ``timing.duration`` seconds.
 
     :param emit: receives each event as it happens.
     :returns: the result of ``membership``: the state after the last run, and the events of all runs.
@@ -40,20 +45,20 @@ def keep_whole(
     history = History(topology.name, full, emit, state.run_log.verdict if state else None)
 
     def rounds(reconciler: Reconciler) -> Coroutine[Any, Any, None]:
-        return Loop(reconciler, history, topology.source, max_rounds, pace).run()
+        return Loop(reconciler, history, topology.source, max_rounds, timing).run()
 
     return run(topology, history.record, rounds, lambda: ModuleResult(history.result(), history.warnings), state)
 
 
 class Loop:
     def __init__(
-        self, reconciler: Reconciler, history: History, source: Source, max_rounds: int, pace: LoopTiming
+        self, reconciler: Reconciler, history: History, source: Source, max_rounds: int, timing: LoopTiming
     ) -> None:
         self._reconciler = reconciler
         self._history = history
         self._source = source
         self._max_rounds = max_rounds
-        self._pace = pace
+        self._timing = timing
         self._changed = asyncio.Event()
         self._retries = Backoff()
         self._has_succeeded = False
@@ -63,7 +68,7 @@ class Loop:
 
         :raises RoundAborted: the last run was aborted, or did not finish in time.
         """
-        self._history.announce("started", self._pace.text)
+        self._history.announce("started", self._timing.text)
         heartbeat = asyncio.ensure_future(self._heartbeat())
         why = "interrupted"
         try:
@@ -83,11 +88,11 @@ class Loop:
 
     async def _run_with_deadline(self) -> None:
         try:
-            await asyncio.wait_for(self._run_with_watch(), self._pace.duration + _GRACE_PERIOD)
+            await asyncio.wait_for(self._run_with_watch(), self._timing.duration + _GRACE_PERIOD)
         except asyncio.TimeoutError:
             raise RoundAborted(
-                f"the last round had not finished {_GRACE_PERIOD:g} s after the duration of {self._pace.duration:g} s "
-                "ended"
+                f"the last round had not finished {_GRACE_PERIOD:g} s after the duration of "
+                f"{self._timing.duration:g} s ended"
             ) from None
         except OptionError as error:
             raise RoundAborted(str(error)) from error
@@ -95,7 +100,7 @@ class Loop:
             raise RoundAborted(self._history.problem)
 
     async def _run_with_watch(self) -> None:
-        if not self._pace.watch:
+        if not self._timing.watch:
             await self._repeat()
             return
         running = asyncio.ensure_future(self._repeat())
@@ -111,7 +116,7 @@ class Loop:
 
     async def _repeat(self) -> None:
         now = asyncio.get_running_loop().time
-        end = now() + self._pace.duration
+        end = now() + self._timing.duration
         while True:
             began = now()
             self._changed.clear()
@@ -141,4 +146,4 @@ class Loop:
     def _delay(self) -> float:
         """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""
         succeeded = not self._history.problem and not self._history.record.could_connect
-        return self._retries.pause(succeeded, self._pace.pause(self._reconciler.ttl))
+        return self._retries.pause(succeeded, self._timing.pause(self._reconciler.ttl))

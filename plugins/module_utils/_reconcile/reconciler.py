@@ -30,7 +30,7 @@ from .._state.directory import StateError
 from .._state.topology_state import TopologyState
 from .._strategies.registry import options_of
 from .debug_log import log_discovery, log_duration, log_observation, log_plan
-from .executor import Executor, Outcomes, failed, under_way
+from .executor import Executor, Outcomes, failed_nodes, pending_nodes
 
 log = logging.getLogger(__name__)
 
@@ -234,7 +234,7 @@ class Reconciler:
 
     def _record_first_draft(self, draft: Snapshot) -> None:
         discovery, _earlier, observation, planned = draft
-        self.record.came_back(self._state.run_log.departures(observation.alive - discovery.names))
+        self.record.record_returned_members(self._state.run_log.departures(observation.alive - discovery.names))
         self.record.record_plan(discovery, observation, planned, self.driver.rules)
         if discovery.nodes and not observation.views:
             raise RoundAborted(
@@ -306,8 +306,8 @@ class Reconciler:
     async def _verify(self, applied: Snapshot, outcomes: Outcomes) -> Plan:
         """Wait until the members show the changes, except failed and pending ones. Return what remains to be done."""
         discovery, earlier = applied.discovery, applied.earlier
-        pending = under_way(outcomes)
-        not_awaited = failed(outcomes) | pending
+        pending = pending_nodes(outcomes)
+        not_awaited = failed_nodes(outcomes) | pending
         observation = await self._settle(
             discovery, earlier, lambda draft: all(action.node in not_awaited for action in draft.connects)
         )
@@ -366,6 +366,6 @@ def _may_make_progress(remaining: Plan, outcomes: Outcomes) -> bool:
     """
     if _has_unknown(outcomes):
         return False
-    dead_ends = failed(outcomes)
+    dead_ends = failed_nodes(outcomes)
     changes = (*remaining.prunes, *remaining.connects)
     return any(action.node not in dead_ends for action in changes) or _is_unconfirmed(remaining)

@@ -15,7 +15,7 @@ _PLACEHOLDER = "…"
 _ADDRESS_SUFFIX = re.compile(rf" \({_PLACEHOLDER}(:[0-9]+)?\)")
 
 
-def causes(problems: Mapping[str, str]) -> list[tuple[tuple[str, ...], str]]:
+def group_by_cause(problems: Mapping[str, str]) -> list[tuple[tuple[str, ...], str]]:
     """Return ``(nodes, cause)`` for each distinct cause, with the nodes in natural order.
 
     :param problems: the problem of each node, by name. Problems that differ only in the node's own name and address

@@ -120,7 +120,7 @@ class Events:
 
     def _joins(self) -> Iterator[RunEvent]:
         baselines = [islands for islands in (self._first, self._before) if islands is not None]
-        new = frozenset().union(*(joined(islands, self._plan.islands) for islands in baselines))
+        new = frozenset().union(*(joined_nodes(islands, self._plan.islands) for islands in baselines))
         reason = "the node is now a full member" if self._has_table else "the node is now in the largest island"
         for node in sorted(new & self._desired):
             yield run_event("joined", node, reason, self._connected.get(node))
@@ -148,7 +148,7 @@ class Events:
                 yield run_event("prune_refused", action.node, action.reason.value, action._replace(observer=None))
 
 
-def joined(before: Islands, after: Islands) -> frozenset[str]:
+def joined_nodes(before: Islands, after: Islands) -> frozenset[str]:
     """Return the nodes that joined the largest island: all except the largest group that was already connected."""
     largest = frozenset(after[0]) if after else frozenset()
     parts = [largest & frozenset(island) for island in before]

@@ -10,7 +10,7 @@ from typing import Any, Iterable, Iterator, Mapping, Optional
 from .._model.plan import CONNECT, Plan
 from .._model.reasons import Reason
 from .._model.results import RefusalCause
-from .causes import abbreviate_names, causes
+from .causes import abbreviate_names, group_by_cause
 
 REPORTED_VARIABLE = "SELFHEAL_CLUSTER_REPORTED"
 """A playbook sets this environment variable to signal to modules that it will print a report."""
@@ -26,7 +26,7 @@ def refusal_causes(plan: Plan) -> list[RefusalCause]:
     return [
         {"action": refused, "reason": reason, "nodes": list(names), "detail": detail}
         for (refused, reason), details in groups.items()
-        for names, detail in causes(details)
+        for names, detail in group_by_cause(details)
     ]
 
 
@@ -34,7 +34,7 @@ def node_warnings(refusals: Iterable[RefusalCause], unreachable: Mapping[str, st
     """Yield one warning for each cause, with all nodes that share it."""
     for one in refusals:
         yield f"{one['action']} of {abbreviate_names(one['nodes'])} refused ({one['reason']}): {one['detail']}"
-    for names, reason in causes(unreachable):
+    for names, reason in group_by_cause(unreachable):
         yield f"{abbreviate_names(names)} did not respond: {reason}"
 
 

@@ -15,7 +15,7 @@ from .._model.plan import CONNECT, PRUNE
 from .._model.reasons import Reason
 from .._model.results import Link, MembershipResult, RunEvent, Step, TimedEvent
 from .events import Emit, run_event, with_time
-from .record import FLAPPING, MAX_ENTRIES, EarlierRun, RunRecord
+from .record import FLAPPING_REASONS, MAX_ENTRIES, EarlierRun, RunRecord
 
 _REPEAT_INTERVAL = 3600.0
 """Seconds after which a flapping refusal is emitted again."""
@@ -138,7 +138,7 @@ class History:
         self._outstanding = lasting
 
     def _should_emit(self, event: RunEvent) -> bool:
-        if event["reason"] not in FLAPPING:
+        if event["reason"] not in FLAPPING_REASONS:
             return True
         # Partial DNS answers concern all nodes, so this is emitted once for all of them.
         subject = event["node"] if event["reason"] != Reason.SAMPLES else event["reason"]

@@ -21,7 +21,7 @@ from .._model.observation import Observation, Unreachable
 from .._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Plan
 from .._model.reasons import Reason
 from .._model.results import ExplanationLine, NodeExplanation
-from .._model.suggestions import nearest
+from .._model.suggestions import closest_name
 from .causes import abbreviate_names, natural_sorted
 
 DOCUMENTATION = "docs/docsite/rst"
@@ -78,7 +78,7 @@ def matching_nodes(query: str, discovery: Discovery, observation: Observation) -
 
 def unknown_node_message(query: str, names: Iterable[str]) -> str:
     """Return the message for a query that matches no node."""
-    near = nearest(query, names)
+    near = closest_name(query, names)
     return f"neither the source nor any member lists {query!r}" + (f"; did you mean {near}?" if near else "")
 
 

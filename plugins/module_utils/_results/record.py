@@ -37,7 +37,7 @@ from .._model.results import (
 from .._planner.verdict import verdicts
 from .._rules.base import Rules
 from .._rules.stopping import StopDecision
-from .causes import abbreviate_names, causes
+from .causes import abbreviate_names, group_by_cause
 from .diagram import mesh_diagram, table_diagram
 from .events import Emit, Events, utc_now
 from .findings import IS_UNDER_WAY, PARTIAL_DISCOVERY, node_warnings, refusal_causes
@@ -47,10 +47,10 @@ from .waiting import report_waiting
 MAX_ENTRIES = 1000
 """A result keeps this many of the newest steps, events, connects and prunes. A loop emits each event at once."""
 
-SUMMARY_ABOVE = 50
+MAX_FULL_VIEWS = 50
 """With more views than this, a result omits the views that list all members, unless ``full`` is set."""
 
-FLAPPING = (Reason.NOT_YET, Reason.SAMPLES)
+FLAPPING_REASONS = (Reason.NOT_YET, Reason.SAMPLES)
 """The refusal reasons that can come and go with each answer from the source."""
 
 _NOT_QUERIED = Discovery.failed(["the source was not queried"])
@@ -144,7 +144,7 @@ class RunRecord:
             log.debug("warning: %s", text)
             self._warnings.append(text)
 
-    def came_back(self, names: Mapping[str, str]) -> None:
+    def record_returned_members(self, names: Mapping[str, str]) -> None:
         """Record the undesired members that left earlier and are back. ``names`` maps each to the time it left."""
         self.events.returned = {
             name: (
@@ -158,7 +158,7 @@ class RunRecord:
 
     def predict(self, plan: Plan, preparation: str = "") -> None:
         """Record what a real run would do. ``preparation`` is what the driver does before its first change."""
-        self._predicted = feasible(plan, self.observation)
+        self._predicted = without_impossible_connects(plan, self.observation)
         if preparation and plan.stages:
             self.warn(f"before its first change, a real run would {preparation}")
 
@@ -213,7 +213,7 @@ class RunRecord:
 
     @property
     def feasible_plan(self) -> Optional[Plan]:
-        return feasible(self._plan, self.observation) if self._plan else None
+        return without_impossible_connects(self._plan, self.observation) if self._plan else None
 
     def has_unreachable(self, state: str) -> bool:
         """Return True if a desired node in this state is unreachable."""
@@ -221,7 +221,9 @@ class RunRecord:
         return any(node.name in self.observation.unreachable for node in nodes if node.state == state)
 
     def unreachable_text(self) -> str:
-        return "; ".join(f"{abbreviate_names(names)}: {reason}" for names, reason in causes(self._unreachable()))
+        return "; ".join(
+            f"{abbreviate_names(names)}: {reason}" for names, reason in group_by_cause(self._unreachable())
+        )
 
     def _unreachable(self) -> dict[str, str]:
         return {name: why.reason for name, why in sorted(self.observation.unreachable.items())}
@@ -296,7 +298,7 @@ class RunRecord:
     def _settled_verdict(self) -> Optional[str]:
         """The verdict, or None if it flaps with the answers of the source and would cause an event each time."""
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
-        flaps = outstanding and all(action.reason in FLAPPING for action in outstanding)
+        flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
         return None if flaps and self.verdict == Verdict.NOT_WHOLE else self.verdict
 
     def _changes_of_verdict(self) -> Iterator[RunEvent]:
@@ -361,7 +363,7 @@ class RunRecord:
     def _views(self) -> dict[str, list[str]]:
         views = self.observation.views
         chosen = sorted(views)
-        if len(views) > SUMMARY_ABOVE and not self._full:
+        if len(views) > MAX_FULL_VIEWS and not self._full:
             all_members = self.observation.members
             chosen = [name for name in chosen if views[name].peers != all_members - {name}]
         return {name: sorted(views[name].peers) for name in chosen}
@@ -384,7 +386,7 @@ class RunRecord:
         }
 
 
-def feasible(plan: Plan, observation: Observation) -> Plan:
+def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:
     """Return the plan without the connects that no member can make, for example of a node that is down.
 
     A run still tries those connects, because the node may have started since.

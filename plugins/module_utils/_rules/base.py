@@ -30,7 +30,7 @@ from .._model.plan import CONNECT, PRUNE, REFUSE, Action, Plan, Stage
 from .._model.reasons import Reason
 
 _MAX_NAMES = 3
-BY_LINK = frozenset(CALLS)
+LINK_ONLY_CALLS = frozenset(CALLS)
 """The calls that a driver can perform using links alone."""
 
 
@@ -41,7 +41,7 @@ class Obstacle(NamedTuple):
     detail: str
 
 
-def may_be_lost(data_name: str, accept_loss: Iterable[str]) -> bool:
+def is_loss_accepted(data_name: str, accept_loss: Iterable[str]) -> bool:
     """Return True if the name of a piece of data matches a pattern in ``policy.accept_loss``."""
     return any(fnmatchcase(data_name, pattern) for pattern in accept_loss)
 
@@ -56,7 +56,7 @@ def last_replica_obstacle(only: Iterable[str], accept_loss: Iterable[str]) -> Op
 
     :param only: the names of the data that cannot survive without this member.
     """
-    lost = [what for what in only if not may_be_lost(what, accept_loss)]
+    lost = [what for what in only if not is_loss_accepted(what, accept_loss)]
     if not lost:
         return None
     more = f" and {len(lost) - _MAX_NAMES} more" if len(lost) > _MAX_NAMES else ""
@@ -89,7 +89,7 @@ class Rules:
     leaves_itself: bool = False
     spreads: bool = False
     comes_back: bool = False
-    by_link: frozenset[str] = BY_LINK
+    by_link: frozenset[str] = LINK_ONLY_CALLS
 
     keeps_table: ClassVar[bool] = False
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
@@ -112,7 +112,7 @@ class Rules:
         """Return the obstacle that currently blocks all removals, if any."""
         return None
 
-    def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if another member is still in the middle of adding or dropping this node."""
         reported_by = observation.unsettled.get(name)
         if not reported_by:
@@ -124,9 +124,9 @@ class Rules:
     def _refused_as_unsteady(self, wanted: frozenset[str], observation: Observation) -> Iterator[Action]:
         """Refuse to connect nodes that a member is still adding or dropping, because a connect would have no effect."""
         for node in sorted(wanted):
-            obstacle = self.is_unsteady(node, observation)
+            obstacle = self.member_obstacle(node, observation)
             if obstacle:
-                yield refused(node, *obstacle)
+                yield refuse_connect(node, *obstacle)
 
     def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
         """Yield the calls that remove an undesired member.
@@ -189,7 +189,7 @@ def _as_linked(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> Vi
     return replace(view, peers=peers | down, synced=None if view.synced is None else peers, down=down)
 
 
-def refused(node: str, reason: Reason, detail: str) -> Action:
+def refuse_connect(node: str, reason: Reason, detail: str) -> Action:
     """Build the action that refuses to connect a node."""
     return Action(REFUSE, node, reason, refused=CONNECT, detail=detail)
 

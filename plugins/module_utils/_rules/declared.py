@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from .base import Rules
-from .links.exclusive import Exclusive
-from .links.joins_alone import JoinsAlone
-from .links.pairwise import Pairwise
-from .links.transitive import Transitive
+from .links.exclusive import ExclusiveRules
+from .links.joins_alone import JoinsAloneRules
+from .links.pairwise import PairwiseRules
+from .links.transitive import TransitiveRules
 
 
 @dataclass(frozen=True)
@@ -43,7 +43,7 @@ def rules_of(facts: DeclaredFacts) -> Rules:
 
 def _kind_of(facts: DeclaredFacts) -> type[Rules]:
     if facts.joins_alone:
-        return JoinsAlone
+        return JoinsAloneRules
     if not facts.transitive:
-        return Pairwise
-    return Exclusive if facts.exclusive else Transitive
+        return PairwiseRules
+    return ExclusiveRules if facts.exclusive else TransitiveRules

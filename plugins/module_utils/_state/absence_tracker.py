@@ -16,7 +16,7 @@ from .._planner.absence import AbsenceCounter
 from .._planner.evidence import CacheDetector
 from .._strategies.registry import options_of
 from .claims import update_own_claims
-from .clock import iso_time, utc
+from .clock import format_utc, iso_time
 from .maintenance import listed_in_maintenance
 from .schema import State
 from .store import StateStore
@@ -83,7 +83,7 @@ class AbsenceTracker:
         store, now = self._store, self._store.clock()
         found = replace(self._absences(store.state).absence(now.seconds), claimed=claimed, known=store.state.known)
         if store.file:
-            return replace(found, clock=lambda ago: utc(now.wall - ago))
+            return replace(found, clock=lambda ago: format_utc(now.wall - ago))
         problem = f"the removal cannot be recorded, so it waits until this problem is fixed: {store.file_problem}"
         return replace(found, state_problem=problem if store.file_problem else "")
 

@@ -19,7 +19,7 @@ from .._model.policy import Policy
 from .._planner.absence import counted_seconds
 from . import clock as moment
 from .clock import Moment
-from .schema import State, Unlisted, decoded
+from .schema import State, Unlisted, decode_state
 from .store import read_state, was_written_within
 
 _HOUR, _DAY = 3600.0, 86400.0
@@ -130,7 +130,7 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
             # may have mentioned one.
             if content.endswith(b"}") and not any(name in content for name in wanted):
                 continue
-            state = decoded(content, now)
+            state = decode_state(content, now)
         except (FileNotFoundError, NotADirectoryError):
             continue  # its first run has not written it yet
         except (OSError, ValueError):
@@ -153,7 +153,7 @@ def _is_within(seconds: float, at: Optional[float], now: Moment) -> bool:
 
 def _read_own_state(folder: str, now: Moment) -> State:
     try:
-        return decoded(read_state(folder), now)
+        return decode_state(read_state(folder), now)
     except (OSError, ValueError):
         return State()
 
@@ -215,7 +215,7 @@ def _claimants(directory: str) -> Optional[dict[str, set[str]]]:
         return None
     for path in paths:
         try:
-            for name in decoded(read_state(path), now).nodes:
+            for name in decode_state(read_state(path), now).nodes:
                 claimants.setdefault(name, set()).add(path)
         except (FileNotFoundError, NotADirectoryError):
             continue

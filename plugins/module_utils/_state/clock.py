@@ -35,7 +35,7 @@ class Moment(NamedTuple):
         return self.wall - self.seconds + seconds
 
 
-def utc(wall: float) -> str:
+def format_utc(wall: float) -> str:
     """Format seconds since 1970 for a message."""
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(wall))
 

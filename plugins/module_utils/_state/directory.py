@@ -30,7 +30,7 @@ class StateError(ClusterError):
     """The state directory cannot be used."""
 
 
-def folder_of(given: Optional[str], topology: Topology) -> Optional[str]:
+def topology_directory(given: Optional[str], topology: Topology) -> Optional[str]:
     """Return the topology's subdirectory, named after the topology and a digest of its source, driver and scope.
 
     :param given: the option ``memory``. None selects the directory from the environment, or one in Ansible's home.
@@ -57,7 +57,7 @@ def _digest(topology: Topology) -> str:
     return hashlib.sha256(json.dumps(identity, sort_keys=True).encode()).hexdigest()[:16]
 
 
-def prepare(folder: str) -> None:
+def create_directory(folder: str) -> None:
     """Create the topology's directory and its parent, accessible only to the current user.
 
     :raises StateError: a directory cannot be created, or another user could write to it.

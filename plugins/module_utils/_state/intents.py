@@ -9,7 +9,7 @@ from typing import AbstractSet, Callable, Mapping, Optional
 
 from .._model.member_table import UNSTARTED, Entry, MemberTable
 from .._model.plan import CONNECT
-from .clock import utc
+from .clock import format_utc
 from .schema import Intent, State
 from .store import StateStore
 
@@ -90,8 +90,8 @@ class TableState:
             return None
         return (
             f"the {intent.verb} of {intent.node}, sent to {intent.asked} at "
-            f"{utc(self._store.clock().wall_at(intent.at))}, may still take effect. No other change is made until "
-            f"{intent.asked} responds or is known to be dead. If you have checked the outcome yourself, run the "
+            f"{format_utc(self._store.clock().wall_at(intent.at))}, may still take effect. No other change is made "
+            f"until {intent.asked} responds or is known to be dead. If you have checked the outcome yourself, run the "
             "module membership once with memory_settle: true"
         )
 

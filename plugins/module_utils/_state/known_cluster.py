@@ -14,7 +14,7 @@ from .._model.member_table import MemberTable
 from .schema import KnownCluster
 from .store import StateStore
 
-_MOST_NAMED = 5
+_MAX_NAMES = 5
 
 
 class ClusterIdentity:
@@ -67,5 +67,5 @@ def _is_same(known: KnownCluster, table: MemberTable) -> bool:
 
 
 def _some(names: list[str]) -> str:
-    more = f" and {len(names) - _MOST_NAMED} more" if len(names) > _MOST_NAMED else ""
-    return ", ".join(sorted(names)[:_MOST_NAMED]) + more
+    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
+    return ", ".join(sorted(names)[:_MAX_NAMES]) + more

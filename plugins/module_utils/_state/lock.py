@@ -12,7 +12,7 @@ import os
 import socket
 from typing import Optional
 
-from .directory import StateError, prepare
+from .directory import StateError, create_directory
 from .private_files import open_private, try_to_lock
 
 _RETRY_INTERVAL = 0.1
@@ -52,7 +52,7 @@ class ClusterLock:
         now = asyncio.get_running_loop().time
         end = now() + timeout
         try:
-            prepare(os.path.dirname(self._path))
+            create_directory(os.path.dirname(self._path))
             file = open_private(self._path)
             try:
                 while not try_to_lock(file):

@@ -10,7 +10,7 @@ import socket
 from typing import Mapping, Optional
 
 from .._model.member_table import MemberTable
-from .clock import utc
+from .clock import format_utc
 from .directory import StateError
 from .schema import Maintenance, State
 from .store import StateStore
@@ -36,7 +36,7 @@ class MaintenanceRecords:
         """Return a message for each member that is in maintenance."""
         return {
             name: (
-                f"{name} is in maintenance until {utc(record.until)} at the latest. To end it earlier, run "
+                f"{name} is in maintenance until {format_utc(record.until)} at the latest. To end it earlier, run "
                 "selfheal.cluster.maintenance for that member with state: absent"
             )
             for name, record in self.active(table).items()

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Optional
 
-from .clock import utc
+from .clock import format_utc
 from .directory import StateError
 from .schema import Pause
 from .store import StateStore
@@ -31,7 +31,7 @@ class PauseSwitch:
         last = max(filter(None, (self._configured, self._store.state.pause)), default=None)
         if not last or last.until <= self._store.clock().wall:
             return None
-        return f"no changes are made until {utc(last.until)} ({', '.join(filter(None, (last.why, last.by)))})"
+        return f"no changes are made until {format_utc(last.until)} ({', '.join(filter(None, (last.why, last.by)))})"
 
     def set(self, pause: Optional[Pause]) -> None:
         """Store a pause, or end the stored pause with None.

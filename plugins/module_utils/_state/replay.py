@@ -13,7 +13,7 @@ from .claims import Claim, read_claims
 from .clock import Moment
 from .directory import StateError
 from .lock import ClusterLock
-from .schema import State, decoded, encoded
+from .schema import State, decode_state, encode_state
 from .store import StateFile
 from .topology_state import Backend
 
@@ -93,11 +93,11 @@ class _ReplayedFile(StateFile):
                 state = access()
             except StateError as error:
                 return {"problem": str(error), "warnings": [*self._warnings]}
-            return {"state": encoded(state, now).decode() if state else None, "warnings": [*self._warnings]}
+            return {"state": encode_state(state, now).decode() if state else None, "warnings": [*self._warnings]}
 
         result = self._replay.once(access_once)
         for text in result["warnings"]:
             self._warn(text)
         if "problem" in result:
             raise StateError(result["problem"])
-        return decoded(result["state"].encode(), now) if result["state"] else None
+        return decode_state(result["state"].encode(), now) if result["state"] else None

@@ -12,7 +12,7 @@ import time
 from typing import AbstractSet, Any, Iterator, Optional, Sequence, cast
 
 from .._model.results import Change, RunEvent
-from .clock import iso_time, utc
+from .clock import format_utc, iso_time
 from .private_files import open_private, replace_file
 from .schema import LastVerdict, State
 from .store import StateStore
@@ -43,7 +43,7 @@ class RunLog:
     def departures(self, names: AbstractSet[str]) -> dict[str, str]:
         """Return when each of these nodes left the cluster, if it did and the source has not listed it since."""
         now = self._store.clock()
-        return {name: utc(now.wall_at(at)) for name, at in self._store.state.left.items() if name in names}
+        return {name: format_utc(now.wall_at(at)) for name, at in self._store.state.left.items() if name in names}
 
     def changes(self) -> list[Change]:
         """Return the newest changes of the last _RETENTION_DAYS days, skipping damaged lines."""

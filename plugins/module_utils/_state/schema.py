@@ -146,7 +146,7 @@ class State:
         self.cluster = self.cluster or own.cluster
 
 
-def encoded(state: State, now: Moment) -> bytes:
+def encode_state(state: State, now: Moment) -> bytes:
     """Serialise the state for the state file."""
 
     def ago(at: float) -> float:
@@ -195,7 +195,7 @@ def encoded(state: State, now: Moment) -> bytes:
     return json.dumps(content, separators=(",", ":")).encode()
 
 
-def decoded(content: bytes, now: Moment) -> State:
+def decode_state(content: bytes, now: Moment) -> State:
     """Parse the content of a state file.
 
     :raises DamagedError: the content is corrupt.

@@ -10,9 +10,9 @@ import os
 from typing import Callable, ContextManager, Optional
 
 from .clock import Moment
-from .directory import StateError, prepare
+from .directory import StateError, create_directory
 from .private_files import locked_briefly, replace_file
-from .schema import DamagedError, NewerError, State, decoded, encoded
+from .schema import DamagedError, NewerError, State, decode_state, encode_state
 
 _NAME = "state.json"
 _MAX_BYTES = 64 * 1024 * 1024
@@ -62,7 +62,7 @@ class StateFile:
         if not content:
             return None
         try:
-            state = decoded(content, now)
+            state = decode_state(content, now)
         except DamagedError:
             self._warn(
                 f"state file {self._path} (option memory) is damaged. Its content is discarded, and absence counts "
@@ -84,12 +84,12 @@ class StateFile:
         :raises StateError: the file cannot be read or written. The old file stays, and later runs discard its
             polls, because this run may have seen a node that those polls omitted.
         """
-        prepare(self.folder)
+        create_directory(self.folder)
         try:
             with self._locked():
                 state = self.read(now) or State(self._topology)
                 change(state)
-                replace_file(self._path, encoded(state, now), synced)
+                replace_file(self._path, encode_state(state, now), synced)
             return state
         except StateError:
             self._mark_as_outdated()

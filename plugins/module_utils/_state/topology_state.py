@@ -12,8 +12,8 @@ from .._model.options import Topology
 from .._model.results import StateSummary
 from .absence_tracker import AbsenceTracker
 from .claims import ForeignClaims, ReadClaims, read_claims
-from .clock import Moment, now, utc
-from .directory import StateError, folder_of
+from .clock import Moment, format_utc, now
+from .directory import StateError, topology_directory
 from .intents import TableState
 from .known_cluster import ClusterIdentity
 from .lock import ClusterLock
@@ -54,7 +54,7 @@ class TopologyState:
         self.lock_timeout = lock_timeout
         file = backend.file(folder, topology.name, self.warn) if folder else None
         self.store = StateStore(topology.name, file, backend.clock, self.warn)
-        self.lock = backend.lock(folder, utc(backend.clock().wall))
+        self.lock = backend.lock(folder, format_utc(backend.clock().wall))
         self.absence = AbsenceTracker(self.store, topology)
         self.claims = ForeignClaims(folder, backend.claims, backend.clock, self.warn)
         self.pause = PauseSwitch(self.store, topology.paused_until)
@@ -96,7 +96,7 @@ def open_state(
 ) -> TopologyState:
     """Open the state in the directory that the option ``memory`` gives. An unusable directory is only a warning."""
     try:
-        state = TopologyState(topology, folder_of(given, topology), lock_timeout, backend)
+        state = TopologyState(topology, topology_directory(given, topology), lock_timeout, backend)
     except StateError as error:
         state = TopologyState(topology, backend=backend)
         state.warn(f"{error}. {_NO_STATE}")

@@ -12,13 +12,13 @@ from .._model.addresses import (
     Ip,
     Prefix,
     embedded_ipv4,
+    format_address,
     ip_of,
     nat64_prefixes,
     possible_embedded_ipv4,
-    text_of,
     why_unusable,
 )
-from .._model.names import name_of
+from .._model.names import build_node_name
 from .._model.nodes import Discovery, Node
 from .._model.options import Option, StrategyOptions, basename
 from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, QueryResult, query_records
@@ -69,9 +69,9 @@ def nodes_of(
         ips = [ip for ip in ips if ip not in problems]
     nodes = []
     for ip in _drop_translated_ipv4(ips, prefixes):
-        text = text_of(ip)
-        nodes.append(Node(name_of("DNS", basename, text), text))
-    return nodes, [f"DNS record {text_of(ip)}: {problem}" for ip, problem in problems.items()]
+        text = format_address(ip)
+        nodes.append(Node(build_node_name("DNS", basename, text), text))
+    return nodes, [f"DNS record {format_address(ip)}: {problem}" for ip, problem in problems.items()]
 
 
 def _drop_translated_ipv4(ips: Sequence[Ip], prefixes: Prefixes) -> Sequence[Ip]:

@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping, Optional, Sequence
 
-from .._model.addresses import normalize_host, usable
+from .._model.addresses import normalize_host, usable_addresses
 from .._model.errors import OptionError
-from .._model.names import name_of
+from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
 from .._model.options import Option, StrategyOptions, basename
 from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, Srv, query_records
@@ -75,13 +75,13 @@ def nodes_of(
             continue
         host = _spelling(records)
         try:
-            name = name_of("SRV", basename, host)
+            name = build_node_name("SRV", basename, host)
         except OptionError as error:
             left_out.append(f"DNS record SRV: {error.problem}")
             continue
         addresses = answer.addresses.get(target, ())
         if addresses:
-            addresses = usable(addresses)
+            addresses = usable_addresses(addresses)
         ports = sorted({record.port for record in records})
         if len(ports) > 1 and not basename and _ETCD_CLIENT.match(query):
             for port in ports:

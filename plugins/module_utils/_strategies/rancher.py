@@ -17,10 +17,10 @@ from typing import Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
 from .._io.threads import run_with_timeout
-from .._model.addresses import ip_of, text_of, why_unusable
+from .._model.addresses import format_address, ip_of, why_unusable
 from .._model.endpoints import port_of
 from .._model.errors import DiscoveryError, OptionError
-from .._model.names import name_of
+from .._model.names import build_node_name
 from .._model.nodes import NODE_STATES, NOT_READY, READY, TERMINATING, Discovery, Node
 from .._model.options import Option, StrategyOptions, basename, seconds
 
@@ -222,11 +222,11 @@ def _node(basename: Optional[str], container: Mapping[str, Any]) -> Node:
         ip = ip_of(ips[0])
     except ValueError:
         raise _UnusableContainer(f"{subject}: {ips[0][:80]!r} is not an address") from None
-    address = text_of(ip)
+    address = format_address(ip)
     problem = why_unusable(ip)
     if problem:
         raise _UnusableContainer(f"{subject}: {address}: {problem}")
-    name = name_of("Rancher", basename, address)
+    name = build_node_name("Rancher", basename, address)
     attributes = {f"container_{key}" if key == "name" else key: container.get(key) for key in _ATTRIBUTES}
     port = _only_port(container.get("ports"))
     return Node(name, address, _state(container), attributes, port, port is not None)

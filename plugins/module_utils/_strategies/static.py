@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Mapping, Optional
 
 from .._model.addresses import normalize_address, normalize_host
-from .._model.endpoints import Endpoint, endpoint_in, has_credentials, parse_endpoint, port_of
+from .._model.endpoints import Endpoint, has_credentials, parse_endpoint, port_of, try_parse_endpoint
 from .._model.errors import OptionError
 from .._model.names import check_name, has_port
 from .._model.nodes import NODE_STATES, READY, Discovery, Node
@@ -60,7 +60,7 @@ def _node_of_name(option: str, text: Any, verbatim: bool) -> Node:
         raise OptionError(option, "contains a user name or a password; move them to driver_config")
     base, at, place = text.rpartition("@")
     if "://" not in place and not place.startswith("[") and (verbatim or not has_port(place.partition("/")[0])):
-        return Node(check_name(option, text), place, port=(endpoint_in(place) or Endpoint(place)).port)
+        return Node(check_name(option, text), place, port=(try_parse_endpoint(place) or Endpoint(place)).port)
     try:
         endpoint = parse_endpoint(place)
     except ValueError as error:
@@ -107,7 +107,7 @@ def _with_address(option: str, node: Node, address: Any, verbatim: bool) -> Node
     """Set a node's address. An address that is not a host, host:port or URL, such as a socket path, is kept as is."""
     if not isinstance(address, str) or not address.strip():
         raise OptionError(option, f"{address!r} is not an address")
-    endpoint = endpoint_in(address)
+    endpoint = try_parse_endpoint(address)
     if not endpoint and not verbatim and (has_port(address) or address.lower().startswith(("http://", "https://"))):
         try:
             parse_endpoint(address)
@@ -140,7 +140,7 @@ def _key(name: str) -> str:
     base, at, host = name.rpartition("@")
     if at:
         return f"{base}@{normalize_host(host)}"
-    endpoint = endpoint_in(name)
+    endpoint = try_parse_endpoint(name)
     return (
         f"{normalize_address(endpoint.host)} {endpoint.port}" if endpoint and endpoint.port else normalize_address(name)
     )

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery, Node
-from .._inventory.inert import escape_templates
+from .._inventory.escaping import escape_templates
 
 STARTED = "started"
 CHANGED = "changed"

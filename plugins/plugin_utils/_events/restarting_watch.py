@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Callable
 
 from ...module_utils._model.options import Source
-from ...module_utils._reconcile.pace import Backoff
+from ...module_utils._reconcile.timing import Backoff
 from ...module_utils._strategies.registry import watch
 
 

@@ -22,7 +22,7 @@ from ...module_utils._kubernetes.watch import until_one_fails
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ...module_utils._model.options import Source
-from ...module_utils._reconcile.pace import Backoff, LoopTiming, loop_timing_of, wait_until_due
+from ...module_utils._reconcile.timing import Backoff, LoopTiming, loop_timing_of, wait_until_due
 from .._inventory.source_options import PluginError, discovery_from, masked_error, without_tags
 from .membership_changes import EMPTY_SOURCE_MESSAGE, MembershipDiff, SourceEvent
 from .restarting_watch import keep_watching
@@ -37,7 +37,7 @@ SPEC: dict[str, dict[str, Any]] = {
     "watch": {"type": "str", "default": AUTO},
 }
 _TOPOLOGY_ARGUMENTS = ["inventory", "topologies"]
-_A_DAY = 86400.0
+_SECONDS_PER_DAY = 86400.0
 _EMPTY = "empty"
 
 log = logging.getLogger(__name__)
@@ -51,7 +51,7 @@ class Queue(Protocol):
 class Timing:
     """The timing of one topology's events. ``pause`` and ``repeat`` are in seconds; 0 means never to repeat."""
 
-    pace: LoopTiming
+    loop: LoopTiming
     pause: float
     repeat: float
 
@@ -86,7 +86,7 @@ def _validate(args: Mapping[str, Any]) -> dict[str, Any]:
         if options[key] is not None and not options[key]:
             raise PluginError(f"{key}: is empty. Give at least one entry.")
     try:
-        options.update({key: duration_of(key, options[key], most=_A_DAY) for key in ("pause", "repeat")})
+        options.update({key: duration_of(key, options[key], most=_SECONDS_PER_DAY) for key in ("pause", "repeat")})
     except ClusterError as error:
         raise PluginError(str(error)) from None
     options["inventory"] = [os.path.expanduser(os.path.expandvars(path.strip())) for path in options["inventory"] or ()]
@@ -99,10 +99,10 @@ def _inline_sources(topologies: Mapping[str, Any]) -> list[Source]:
 
 def _timing_of(source: Source, options: Mapping[str, Any]) -> Timing:
     try:
-        pace = loop_timing_of(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
+        loop = loop_timing_of(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
     except ClusterError as error:
         raise PluginError(f"topology {source.topology!r}: {error}") from None
-    return Timing(pace, options["pause"], options["repeat"])
+    return Timing(loop, options["pause"], options["repeat"])
 
 
 class TopologyWatcher:
@@ -118,11 +118,11 @@ class TopologyWatcher:
         self._series = str(uuid.uuid4())
 
     async def run(self) -> None:
-        for warning in self._timing.pace.warnings:
+        for warning in self._timing.loop.warnings:
             self._warn(warning)
         coroutines = [self._discover_repeatedly()]
-        if self._timing.pace.watch:
-            coroutines.append(keep_watching(self._source, self._changed.set, self._warn, self._timing.pace.pause(None)))
+        if self._timing.loop.watch:
+            coroutines.append(keep_watching(self._source, self._changed.set, self._warn, self._timing.loop.pause(None)))
         await until_one_fails(coroutines)
 
     async def _discover_repeatedly(self) -> None:
@@ -141,7 +141,7 @@ class TopologyWatcher:
                 await self._queue.put({**event, "series": self._series})
                 last_event = now()
                 await asyncio.sleep(self._timing.pause)
-            due = began + retries.pause(discovery.status == COMPLETE, self._timing.pace.pause(discovery.ttl))
+            due = began + retries.pause(discovery.status == COMPLETE, self._timing.loop.pause(discovery.ttl))
             if self._timing.repeat and not self._diff.is_failing:
                 due = min(due, last_event + self._timing.repeat)
             await wait_until_due(self._changed, began, due)

@@ -17,8 +17,8 @@ from ...module_utils._config.topology import fail_on_of, topology_of
 from ...module_utils._config.values import duration_of
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._module import Request
-from ...module_utils._reconcile.pace import Backoff, LoopTiming, loop_timing_of
 from ...module_utils._reconcile.runs import check_rounds
+from ...module_utils._reconcile.timing import Backoff, LoopTiming, loop_timing_of
 from ...module_utils._results.events import run_event, with_time
 from ...module_utils._results.events_file import EventsFile
 
@@ -53,8 +53,8 @@ def supervise_loop(
         result = _merged(earlier, run(again))
         if not result.get("failed") or is_interrupted() or (time.monotonic() >= end and not earlier):
             return result
-        pace = _pace_of(request)
-        due = max(time.monotonic(), began + retries.pause(False, pace.pause(None))) if pace else end
+        timing = _pace_of(request)
+        due = max(time.monotonic(), began + retries.pause(False, timing.pause(None))) if timing else end
         if due >= end or result["msg"] != earlier.get("msg"):
             report_failure(
                 request.params["events_file"], request.params["topology"], result["msg"], is_final=due >= end

@@ -51,7 +51,7 @@ def step_for(
         given = validate_options(topology, _OPTIONS_SPEC, options)
         rules = rules_of(DeclaredFacts(**given.pop("facts")))
         check_supported("task files", OPTIONS, given)
-        policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_lack_live)
+        policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_omit_live_members)
         check_protect(policy.protect)
         unused = tuple(policy_warnings(policy, "task files"))
         if watch_of(given.pop("watch") or False):

@@ -17,7 +17,7 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ...module_utils._config.values import list_of
-from ...module_utils._model.suggestions import MAX_TYPO_EDITS, edit_distance, nearest
+from ...module_utils._model.suggestions import MAX_TYPO_EDITS, closest_name, edit_distance
 from .cluster_file import TOPOLOGY_KEYS
 
 OWN_VARIABLES_OPTION = "topology_own_variables"
@@ -130,7 +130,7 @@ def _near_miss(part: str, known: Iterable[str], max_distance: int = MAX_TYPO_EDI
     limit = max(1, min(MAX_TYPO_EDITS, len(part) // 3))
     if limit == 1:
         known = (one for one in known if len(one) != len(part) or sorted(one) == sorted(part))
-    return nearest(part, known, min(limit, max_distance))
+    return closest_name(part, known, min(limit, max_distance))
 
 
 @lru_cache(maxsize=1024)

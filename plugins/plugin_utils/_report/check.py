@@ -12,9 +12,9 @@ from typing import Any
 from ...module_utils._io.text import printable
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
 from .findings import reasons
-from .markup import clipped
-from .reading import TopologyResult, by_name
-from .table import TableLine, nodes_of
+from .markup import truncate
+from .table import TableLine, node_counts
+from .topology_result import TopologyResult, by_name
 from .words import BAD, GOOD, WARN, status_of, summary_of
 
 OK, NOT_WHOLE, UNDETERMINED = 0, 2, 4
@@ -23,59 +23,59 @@ _LEVELS = {OK: GOOD, NOT_WHOLE: WARN, UNDETERMINED: BAD}
 _MAX_LINE_LENGTH = 500
 
 
-def exit_code_of(reading: TopologyResult, allow: Collection[str] = ()) -> int:
+def exit_code_of(result: TopologyResult, allow: Collection[str] = ()) -> int:
     """Return the exit code for one topology.
 
     :param allow: the verdicts to accept in addition to ``whole``.
     """
-    if reading.host_unreachable or not reading.verdict:
+    if result.host_unreachable or not result.verdict:
         return UNDETERMINED
-    if reading.verdict in allow:
+    if result.verdict in allow:
         return OK
-    if reading.verdict in STATE_UNKNOWN or (reading.failure and not reading.failed_on):
+    if result.verdict in STATE_UNKNOWN or (result.failure and not result.failed_on):
         return UNDETERMINED
-    return OK if reading.verdict == Verdict.WHOLE else NOT_WHOLE
+    return OK if result.verdict == Verdict.WHOLE else NOT_WHOLE
 
 
-def line_of(reading: TopologyResult) -> str:
+def line_of(result: TopologyResult) -> str:
     """Return one line with the topology, its verdict, the affected nodes, and the causes if they fit."""
-    start = f"{reading.topology}: {status_of(reading).label}: "
-    line = printable(start + summary_of(reading))
+    start = f"{result.topology}: {status_of(result).label}: "
+    line = printable(start + summary_of(result))
     if len(line) > _MAX_LINE_LENGTH:
-        return clipped(printable(start + summary_of(reading, with_causes=False)), _MAX_LINE_LENGTH)
-    why = printable("; ".join(finding.text for finding in reasons(reading)))
+        return truncate(printable(start + summary_of(result, with_causes=False)), _MAX_LINE_LENGTH)
+    why = printable("; ".join(finding.text for finding in reasons(result)))
     longer = f"{line} Cause: {why}."
     return longer if why and len(longer) <= _MAX_LINE_LENGTH else line
 
 
-def check_lines(readings: Sequence[TopologyResult], allow: Collection[str] = ()) -> list[TableLine]:
+def check_lines(results: Sequence[TopologyResult], allow: Collection[str] = ()) -> list[TableLine]:
     """Return one line per topology, sorted naturally by name."""
-    return [TableLine(line_of(reading), _LEVELS[exit_code_of(reading, allow)]) for reading in by_name(readings)]
+    return [TableLine(line_of(result), _LEVELS[exit_code_of(result, allow)]) for result in by_name(results)]
 
 
-def check_json(readings: Sequence[TopologyResult], allow: Collection[str], time: str) -> str:
+def check_json(results: Sequence[TopologyResult], allow: Collection[str], time: str) -> str:
     """Return the check's outcome as JSON, with the overall exit ``code`` and the details of each topology."""
-    ordered = by_name(readings)
-    codes = [exit_code_of(reading, allow) for reading in ordered]
+    ordered = by_name(results)
+    codes = [exit_code_of(result, allow) for result in ordered]
     content = {
         "time": time,
         "code": max(codes, default=OK),
-        "topologies": {reading.topology: _topology_entry(reading, code) for reading, code in zip(ordered, codes)},
+        "topologies": {result.topology: _topology_entry(result, code) for result, code in zip(ordered, codes)},
     }
     return f"{json.dumps(content, indent=2)}\n"
 
 
-def _topology_entry(reading: TopologyResult, code: int) -> dict[str, Any]:
-    nodes = nodes_of(reading)
+def _topology_entry(result: TopologyResult, code: int) -> dict[str, Any]:
+    nodes = node_counts(result)
     return {
         "code": code,
-        "verdict": reading.verdict or None,
-        "text": summary_of(reading),
-        "failure": reading.failure or None,
+        "verdict": result.verdict or None,
+        "text": summary_of(result),
+        "failure": result.failure or None,
         "desired": nodes[1] if nodes else None,
         "joined": nodes[0] if nodes else None,
-        "islands": len(reading.islands) if reading.was_read else None,
-        "unreachable": dict(reading.unreachable),
-        "refused": len(reading.refused) if reading.was_read else None,
-        "read": reading.time or None,
+        "islands": len(result.islands) if result.was_read else None,
+        "unreachable": dict(result.unreachable),
+        "refused": len(result.refused) if result.was_read else None,
+        "read": result.time or None,
     }

@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 from ...module_utils._io.text import printable
 from ...module_utils._model.reasons import Reason
-from ...module_utils._results.causes import causes
+from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.findings import PARTIAL_DISCOVERY
-from .markup import readable
-from .reading import ActionRow, TopologyResult
+from .markup import format_time
+from .topology_result import ActionRow, TopologyResult
 from .words import describe_reason
 
 
@@ -24,53 +24,53 @@ class Finding(NamedTuple):
     fact: str
 
 
-def unreachable(reading: TopologyResult) -> Iterator[Finding]:
-    for names, cause in causes(reading.unreachable):
-        tried = "" if reading.failed_connects.isdisjoint(names) else " (a member also failed to connect)"
-        yield Finding(f"no answer from {reading.few(names)}: {cause}{tried}", cause)
+def unreachable(result: TopologyResult) -> Iterator[Finding]:
+    for names, cause in group_by_cause(result.unreachable):
+        tried = "" if result.failed_connects.isdisjoint(names) else " (a member also failed to connect)"
+        yield Finding(f"no answer from {result.abbreviate(names)}: {cause}{tried}", cause)
 
 
-def refusals(reading: TopologyResult) -> Iterator[Finding]:
+def refusals(result: TopologyResult) -> Iterator[Finding]:
     """Yield one finding per refusal cause. Skip connects to unreachable nodes, which are reported separately."""
-    changed = {(row.action, row.operation, row.node) for row in reading.done}
+    changed = {(row.action, row.operation, row.node) for row in result.done}
     groups: dict[tuple[ActionRow, bool], set[str]] = {}
-    for row in reading.refused:
-        if not (row.reason == Reason.NO_ANSWER and row.action == "connect" and row.node in reading.unreachable):
+    for row in result.refused:
+        if not (row.reason == Reason.NO_ANSWER and row.action == "connect" and row.node in result.unreachable):
             is_again = (row.action, row.operation, row.node) in changed
             groups.setdefault((row._replace(node=""), is_again), set()).add(row.node)
     for (row, is_again), names in sorted(groups.items(), key=lambda group: group[0]):
-        why = explanation(row, reading)
+        why = explanation(row, result)
         if row.reason == Reason.AWAITING_START:
-            yield Finding(f"waiting for {reading.few(names)} to start: {why}", why)
+            yield Finding(f"waiting for {result.abbreviate(names)} to start: {why}", why)
             continue
-        since = min((reading.missing_since[name] for name in names if name in reading.missing_since), default="")
-        missing = f" (missing since {readable(since)})" if since and row.action == "prune" else ""
-        subject = f"further changes to {reading.few(names)} are held back"
+        since = min((result.missing_since[name] for name in names if name in result.missing_since), default="")
+        missing = f" (missing since {format_time(since)})" if since and row.action == "prune" else ""
+        subject = f"further changes to {result.abbreviate(names)} are held back"
         if not is_again:
-            subject = f"refused to {row.verb.infinitive} {reading.few(names)}"
+            subject = f"refused to {row.verb.infinitive} {result.abbreviate(names)}"
         yield Finding(f"{subject}: {why}{missing}", why)
 
 
-def explanation(row: ActionRow, reading: TopologyResult) -> str:
+def explanation(row: ActionRow, result: TopologyResult) -> str:
     """Return an action's reason code with its detail, or with the generic explanation if the detail is redundant."""
-    if not row.detail or row.detail == reading.paused or row.detail in reading.reasons:
+    if not row.detail or row.detail == result.paused or row.detail in result.reasons:
         return describe_reason(row.reason)
     return f"{row.reason}: {row.detail}"
 
 
-def reasons(reading: TopologyResult) -> Iterator[Finding]:
+def reasons(result: TopologyResult) -> Iterator[Finding]:
     """Yield a finding for each entry of ``reasons`` that the run's error message does not already contain."""
-    for number, reason in enumerate(one for one in reading.reasons if one not in reading.failure):
-        yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if reading.status == "partial" and not number else reason, reason)
+    for number, reason in enumerate(one for one in result.reasons if one not in result.failure):
+        yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if result.status == "partial" and not number else reason, reason)
 
 
-def omitted_findings(reading: TopologyResult, shown: str) -> Iterator[str]:
+def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
     """Yield a warning for each finding that the output ``shown`` omits or truncates."""
     words = " ".join(shown.split())
 
     def lacking(findings: Iterator[Finding]) -> list[str]:
         return [one.text for one in findings if " ".join(printable(one.fact).split()) not in words]
 
-    for text in ("; ".join(lacking(reasons(reading))), *lacking(refusals(reading)), *lacking(unreachable(reading))):
+    for text in ("; ".join(lacking(reasons(result))), *lacking(refusals(result)), *lacking(unreachable(result))):
         if text:
-            yield printable(f"topology {reading.topology!r}: {text}")
+            yield printable(f"topology {result.topology!r}: {text}")

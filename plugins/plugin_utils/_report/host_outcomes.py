@@ -8,18 +8,18 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
-from .._inventory.inert import escape_templates
+from .._inventory.escaping import escape_templates
 from .check import OK, UNDETERMINED, exit_code_of
-from .reading import TopologyResult, by_name, reading
+from .topology_result import TopologyResult, by_name, parse_result
 from .words import RUN_FAILED, status_of
 
 
-def readings_of(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
+def host_results(hosts: Iterable[str], hostvars: Any) -> list[TopologyResult]:
     """Return the outcome of each host that the last run included."""
-    return [one for host in hosts if (one := reading_of(host, hostvars.raw_get(host)))]
+    return [one for host in hosts if (one := host_result(host, hostvars.raw_get(host)))]
 
 
-def reading_of(host: str, variables: Mapping[str, Any]) -> TopologyResult | None:
+def host_result(host: str, variables: Mapping[str, Any]) -> TopologyResult | None:
     """Return the outcome of one host, or None if the last run left the host out."""
     run = variables.get("__playbook_run") or {}
     if "pending" in run and host not in run["topologies"] and host not in run["pending"]:
@@ -27,7 +27,7 @@ def reading_of(host: str, variables: Mapping[str, Any]) -> TopologyResult | None
     result, failure = variables.get("converge_result") or {}, variables.get("converge_failure")
     if failure is None and (not result or result.get("skipped")):
         return None
-    return reading(host, result, str(failure or ""))
+    return parse_result(host, result, str(failure or ""))
 
 
 def failure_of(one: TopologyResult, allow: Collection[str] | None) -> dict[str, Any]:
@@ -46,7 +46,7 @@ def failure_of(one: TopologyResult, allow: Collection[str] | None) -> dict[str, 
     return {"unreachable" if is_unknown else "failed": True, "shown": True, "msg": message} if fails else {}
 
 
-def custom_stats(readings: Sequence[TopologyResult]) -> dict[str, Any]:
+def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:
     """Return the ``ansible_stats`` of a result, which AWX keeps as the job's artifacts.
 
     AWX passes them to the next job of a workflow as variables, so no name in them may be a template.
@@ -58,6 +58,6 @@ def custom_stats(readings: Sequence[TopologyResult]) -> dict[str, Any]:
             "pruned": sorted({escape_templates(row.node) for row in one.pruned or ()}),
             "refused": {escape_templates(row.node): row.reason for row in one.refused},
         }
-        for one in by_name(readings)
+        for one in by_name(results)
     }
     return {"data": {"selfheal_cluster": topologies}, "per_host": False, "aggregate": True}

@@ -9,7 +9,7 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-DISC = 12.0
+NODE_RADIUS = 12.0
 """The radius of a node."""
 MAX_WIDTH = 440.0
 """The maximum width at which the node numbers are still readable on a phone."""
@@ -57,8 +57,8 @@ def layout(sizes: Sequence[int], apart: int) -> Layout:
     """
     rows = list(_rows([_ring(size) for size in sizes]))
     widths = [_row_width(row) for row in rows]
-    columns = max(1, min(apart, int((MAX_WIDTH - 4 * _MARGIN) // (2 * DISC + _NODE_SPACING))))
-    apart_width = columns * (2 * DISC + _NODE_SPACING) + 2 * _MARGIN if apart else 0.0
+    columns = max(1, min(apart, int((MAX_WIDTH - 4 * _MARGIN) // (2 * NODE_RADIUS + _NODE_SPACING))))
+    apart_width = columns * (2 * NODE_RADIUS + _NODE_SPACING) + 2 * _MARGIN if apart else 0.0
     width = max([*widths, apart_width, 2 * _MIN_HULL_RADIUS]) + 2 * _MARGIN
     islands: list[IslandShape] = []
     top = _MARGIN
@@ -66,7 +66,7 @@ def layout(sizes: Sequence[int], apart: int) -> Layout:
         islands += _place_row(row, (width - row_width) / 2, top)
         top += 2 * max(_hull_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
     points = tuple(_grid(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))
-    bottom = points[-1].y + DISC + _MARGIN if points else top - _GAP
+    bottom = points[-1].y + NODE_RADIUS + _MARGIN if points else top - _GAP
     return Layout(width, bottom + _MARGIN, tuple(islands), points, top)
 
 
@@ -80,12 +80,12 @@ def _ring(size: int) -> _Ring:
     """Return a ring large enough that its nodes do not touch and the links between them are visible."""
     if size == 1:
         return _Ring(1, 0.0)
-    neighbours = (DISC + _NODE_SPACING / 2) / math.sin(math.pi / size)
+    neighbours = (NODE_RADIUS + _NODE_SPACING / 2) / math.sin(math.pi / size)
     return _Ring(size, max(neighbours, min(22.0 + 6.0 * size, 80.0)))
 
 
 def _hull_radius(ring: _Ring) -> float:
-    return max(ring.radius + DISC + _HULL_PADDING, _MIN_HULL_RADIUS)
+    return max(ring.radius + NODE_RADIUS + _HULL_PADDING, _MIN_HULL_RADIUS)
 
 
 def _row_width(row: Sequence[_Ring]) -> float:
@@ -119,7 +119,7 @@ def _on_ring(centre: Point, ring: _Ring, place: int) -> Point:
 
 
 def _grid(count: int, columns: int, left: float, top: float) -> Iterator[Point]:
-    step = 2 * DISC + _NODE_SPACING
+    step = 2 * NODE_RADIUS + _NODE_SPACING
     for place in range(count):
         row, column = divmod(place, columns)
-        yield Point(left + step * (column + 0.5), top + DISC + row * step)
+        yield Point(left + step * (column + 0.5), top + NODE_RADIUS + row * step)

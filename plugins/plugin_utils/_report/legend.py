@@ -12,7 +12,7 @@ from markupsafe import Markup
 
 from . import mesh_drawing as graph
 from .markup import element
-from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
+from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
 _LINKS = {
     BOTH: "linked",
@@ -31,22 +31,22 @@ class LegendItem(NamedTuple):
     width: int = 0
 
 
-def legend(reading: TopologyResult, small: bool) -> Iterator[LegendItem]:
-    return _graph_legend(reading) if small else _matrix_legend()
+def legend(result: TopologyResult, small: bool) -> Iterator[LegendItem]:
+    return _graph_legend(result) if small else _matrix_legend()
 
 
-def _graph_legend(reading: TopologyResult) -> Iterator[LegendItem]:
-    kinds = graph.link_states_in_islands(reading)
+def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
+    kinds = graph.link_states_in_islands(result)
     for kind in (BOTH, ONE_END, NONE):
-        if kind in kinds and (kind != NONE or graph.draws_missing(reading)):
+        if kind in kinds and (kind != NONE or graph.draws_missing(result)):
             yield LegendItem(_LINKS[kind], element("path", d="M1 7H27", class_=f"link {kind}"), 28)
-    if any(line.action == "connect" for line in reading.plan or ()):
-        yield LegendItem("would be connected", element("path", d="M1 7H27", class_=f"link {graph.HEAL}"), 28)
-    if reading.undesired:
+    if any(line.action == "connect" for line in result.plan or ()):
+        yield LegendItem("would be connected", element("path", d="M1 7H27", class_=f"link {graph.PLANNED_LINK}"), 28)
+    if result.undesired:
         yield LegendItem("not desired", element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
-    if reading.unreachable or reading.unseen:
+    if result.unreachable or result.outside_islands:
         yield LegendItem("unreachable", element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
-    if not graph.draws_missing(reading):
+    if not graph.draws_missing(result):
         yield LegendItem("too many links are missing inside islands to draw; see the count above")
 
 

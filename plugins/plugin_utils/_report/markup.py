@@ -27,11 +27,11 @@ def element(name: str, /, *children: object, **attributes: object) -> Markup:
     return Markup(f"<{name}{opening}>{inner}</{name}>")  # noqa: S704
 
 
-def clipped(text: str, max_length: int) -> str:
+def truncate(text: str, max_length: int) -> str:
     return text if len(text) <= max_length else f"{text[: max_length - 1]}…"
 
 
-def visible(text: str) -> str:
+def escape_invisible(text: str) -> str:
     """Replace each invisible or formatting character with a visible escape sequence."""
     if text.isascii() and text.isprintable():
         return text
@@ -47,9 +47,9 @@ def _visible(character: str) -> str:
 
 
 def _safe(value: object) -> Markup:
-    return value if isinstance(value, Markup) else escape(visible(str(value)))
+    return value if isinstance(value, Markup) else escape(escape_invisible(str(value)))
 
 
-def readable(time: str) -> str:
+def format_time(time: str) -> str:
     """Format an ISO 8601 time from a result as ``2026-11-22 14:03:07 UTC``."""
     return time.replace("T", " ").replace("Z", " UTC")

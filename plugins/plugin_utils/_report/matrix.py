@@ -12,7 +12,7 @@ from markupsafe import Markup
 
 from .markup import element
 from .mesh_drawing import colour, description
-from .reading import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
+from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
 MAX_NODES = 1000
 _MAX_RUNS = 40_000
@@ -27,13 +27,13 @@ _CELL_HEIGHTS = {BOTH: 0.88, ONE_END: 0.6, NONE: 0.34, UNKNOWN: 0.15}
 _Run = tuple[int, int, int, str]
 
 
-def matrix(reading: TopologyResult) -> Markup | None:
+def matrix(result: TopologyResult) -> Markup | None:
     """Return the matrix as SVG, ordered by island, or None if it has too many nodes or cell runs to draw."""
-    names = reading.order
+    names = result.ordered_nodes
     runs: list[_Run] = []
     if len(names) > MAX_NODES:
         return None
-    for run in _runs(reading):
+    for run in _runs(result):
         runs.append(run)
         if len(runs) > _MAX_RUNS:
             return None
@@ -41,25 +41,25 @@ def matrix(reading: TopologyResult) -> Markup | None:
     width = _LEFT + side * len(names) + 2
     return element(
         "svg",
-        element("title", description(reading)),
-        *_blocks(reading, side),
-        *_cells(reading, runs, side),
+        element("title", description(result)),
+        *_blocks(result, side),
+        *_cells(result, runs, side),
         *_numbers(names, side),
         role="img",
         class_="matrix",
-        aria_label=description(reading),
+        aria_label=description(result),
         viewBox=f"0 0 {_round(width)} {_round(width)}",
         width=_round(width),
         height=_round(width),
     )
 
 
-def _runs(reading: TopologyResult) -> Iterator[_Run]:
+def _runs(result: TopologyResult) -> Iterator[_Run]:
     """Yield ``(row, column, length, state)`` for each run of adjacent cells with the same link state."""
-    island_of = {name: place for place, island in enumerate(reading.islands) for name in island}
-    for row, one in enumerate(reading.order):
-        peers = frozenset(reading.islands[island_of[one]]) if one in island_of else frozenset()
-        marks = _row(reading, one, peers & reading.desired if one in reading.desired else frozenset())
+    island_of = {name: place for place, island in enumerate(result.islands) for name in island}
+    for row, one in enumerate(result.ordered_nodes):
+        peers = frozenset(result.islands[island_of[one]]) if one in island_of else frozenset()
+        marks = _row(result, one, peers & result.desired if one in result.desired else frozenset())
         column = 0
         for mark, cells in groupby(marks):
             length = sum(1 for _cell in cells)
@@ -68,13 +68,13 @@ def _runs(reading: TopologyResult) -> Iterator[_Run]:
             column += length
 
 
-def _row(reading: TopologyResult, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
-    """Yield the link states of one row. This inlines :meth:`TopologyResult.mark`, to handle a million cells.
+def _row(result: TopologyResult, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
+    """Yield the link states of one row. This inlines :meth:`TopologyResult.link_state`, to handle a million cells.
 
     :param missed: the peers whose link counts as missing if absent, namely the desired nodes of the same island.
     """
-    own, views = reading.views.get(one), reading.views
-    for other in reading.order:
+    own, views = result.views.get(one), result.views
+    for other in result.ordered_nodes:
         theirs = views.get(other)
         if one == other:
             yield ""
@@ -91,9 +91,9 @@ def _row(reading: TopologyResult, one: str, expected_peers: frozenset[str]) -> I
             yield NONE if other in expected_peers else ""
 
 
-def _cells(reading: TopologyResult, runs: list[_Run], side: float) -> Iterator[Markup]:
-    colours = [colour(number) for number, island in enumerate(reading.islands, start=1) for _node in island]
-    colours += [colour(0)] * len(reading.unseen)
+def _cells(result: TopologyResult, runs: list[_Run], side: float) -> Iterator[Markup]:
+    colours = [colour(number) for number, island in enumerate(result.islands, start=1) for _node in island]
+    colours += [colour(0)] * len(result.outside_islands)
     paths: dict[str, list[str]] = {}
     for row, column, length, mark in runs:
         share, width = _CELL_HEIGHTS[mark], _round(length * side)
@@ -104,9 +104,9 @@ def _cells(reading: TopologyResult, runs: list[_Run], side: float) -> Iterator[M
         yield element("path", d="".join(drawn), class_=classes)
 
 
-def _blocks(reading: TopologyResult, side: float) -> Iterator[Markup]:
+def _blocks(result: TopologyResult, side: float) -> Iterator[Markup]:
     start = 0
-    for number, island in enumerate(reading.islands, start=1):
+    for number, island in enumerate(result.islands, start=1):
         at, size = _LEFT + start * side, len(island) * side
         place = {"x": _round(at), "y": _round(at), "width": _round(size), "height": _round(size)}
         yield element("rect", element("title", f"island {number}"), class_=f"block {colour(number)}", **place)

@@ -11,8 +11,8 @@ from typing import NamedTuple
 from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
 from ...module_utils._model.reasons import Role
 from ...module_utils._results.diagram import STATE_WORDS
-from .markup import readable
-from .reading import Member, MemberList, TopologyResult
+from .markup import format_time
+from .topology_result import Member, MemberList, TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN, count
 
 NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
@@ -26,11 +26,11 @@ class MemberRow(NamedTuple):
     level: str
 
 
-def member_rows(reading: TopologyResult, table: MemberList) -> list[MemberRow]:
+def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
     """Return a row for each member, and then for each desired node that is not a member."""
-    rows = [_row(member, reading) for member in table.members]
-    for name in reading.outsiders:
-        note = "unreachable" if name in reading.unreachable else ""
+    rows = [_row(member, result) for member in table.members]
+    for name in result.outsiders:
+        note = "unreachable" if name in result.unreachable else ""
         rows.append(MemberRow(_known_cells({NAME: name, STATE: "not a member", NOTE: note}), WARN))
     return rows
 
@@ -40,17 +40,17 @@ def headings_of(rows: list[MemberRow]) -> list[str]:
     return [heading for heading in _HEADINGS if any(heading in row.cells for row in rows)]
 
 
-def _state(member: Member, reading: TopologyResult) -> tuple[str, str]:
+def _state(member: Member, result: TopologyResult) -> tuple[str, str]:
     """Return the label for the member's state, and its severity level."""
-    is_cut_off = member.state == SILENT and member.name in reading.views
+    is_cut_off = member.state == SILENT and member.name in result.views
     state = "cut off" if is_cut_off else STATE_WORDS.get(member.state, member.state)
     if member.state == RUNS and member.votes:
         return state, GOOD
     return state, NOTICE if member.state in (RUNS, UNSTARTED) else BAD
 
 
-def _row(member: Member, reading: TopologyResult) -> MemberRow:
-    state, level = _state(member, reading)
+def _row(member: Member, result: TopologyResult) -> MemberRow:
+    state, level = _state(member, result)
     values = (
         member.display_name,
         member.id if member.id != member.name else "",
@@ -63,7 +63,7 @@ def _row(member: Member, reading: TopologyResult) -> MemberRow:
         member.raft_index,
         member.lag,
         _holdings(member),
-        ", ".join(_notes(member, reading)),
+        ", ".join(_notes(member, result)),
     )
     return MemberRow(_known_cells(dict(zip(_HEADINGS, values))), level)
 
@@ -72,11 +72,11 @@ def _known_cells(cells: dict[str, object]) -> dict[str, str]:
     return {heading: str(value) for heading, value in cells.items() if value not in (None, "")}
 
 
-def _notes(member: Member, reading: TopologyResult) -> Iterator[str]:
-    if member.name in reading.undesired:
-        since = reading.missing_since.get(member.name)
-        yield f"not desired since {readable(since)}" if since else "not desired"
-    elif member.name != member.display_name and member.name in reading.desired and member.name not in member.endpoint:
+def _notes(member: Member, result: TopologyResult) -> Iterator[str]:
+    if member.name in result.undesired:
+        since = result.missing_since.get(member.name)
+        yield f"not desired since {format_time(since)}" if since else "not desired"
+    elif member.name != member.display_name and member.name in result.desired and member.name not in member.endpoint:
         yield f"listed as {member.name}"
 
 

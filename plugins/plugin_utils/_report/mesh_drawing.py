@@ -10,9 +10,9 @@ from itertools import combinations
 
 from markupsafe import Markup
 
-from .layout import DISC, Layout, Point, layout
+from .layout import NODE_RADIUS, Layout, Point, layout
 from .markup import element
-from .reading import BOTH, NONE, ONE_END, TopologyResult
+from .topology_result import BOTH, NONE, ONE_END, TopologyResult
 from .words import count
 
 MAX_NODES = 40
@@ -20,55 +20,55 @@ MAX_NODES = 40
 COLOURS = 6
 """The number of island colours. Islands are also identified by number and position."""
 
-HEAL = "heal"
+PLANNED_LINK = "heal"
 """The line style for a link that the plan would create."""
 
 _MAX_MISSING_LINKS = 80
 _ZOOM = 1.25
 
 
-def graph(reading: TopologyResult) -> Markup:
+def graph(result: TopologyResult) -> Markup:
     """Return an SVG graph of the numbered nodes, their links and islands, and the planned connects."""
-    plan = layout([len(island) for island in reading.islands], len(reading.unseen))
-    points = _points(reading, plan)
+    plan = layout([len(island) for island in result.islands], len(result.outside_islands))
+    points = _points(result, plan)
     return element(
         "svg",
-        element("title", description(reading)),
+        element("title", description(result)),
         _hulls(plan),
-        *_links(reading, points),
+        *_links(result, points),
         _labels(plan),
-        *(_node(reading, number, name, points[name]) for number, name in enumerate(reading.order, start=1)),
+        *(_node(result, number, name, points[name]) for number, name in enumerate(result.ordered_nodes, start=1)),
         role="img",
         class_="graph",
-        aria_label=description(reading),
+        aria_label=description(result),
         viewBox=f"0 0 {_round(plan.width)} {_round(plan.height)}",
         width=_round(plan.width * _ZOOM),
     )
 
 
-def description(reading: TopologyResult) -> str:
+def description(result: TopologyResult) -> str:
     """Return the graph's alternative text for screen readers. The node list beside the graph has the details."""
-    parts = [f"island {number}: {count(island, 'node')}" for number, island in enumerate(reading.islands, start=1)]
-    if reading.unseen:
-        parts.append(f"{count(reading.unseen, 'node')} in no island")
-    return f"The mesh of {count(reading.order, 'node')}. {'; '.join(parts)}."
+    parts = [f"island {number}: {count(island, 'node')}" for number, island in enumerate(result.islands, start=1)]
+    if result.outside_islands:
+        parts.append(f"{count(result.outside_islands, 'node')} in no island")
+    return f"The mesh of {count(result.ordered_nodes, 'node')}. {'; '.join(parts)}."
 
 
-def link_states_in_islands(reading: TopologyResult) -> frozenset[str]:
+def link_states_in_islands(result: TopologyResult) -> frozenset[str]:
     """Return the link states that occur inside islands."""
-    return frozenset(kind for kind, pairs in _links_by_state(reading).items() if pairs)
+    return frozenset(kind for kind, pairs in _links_by_state(result).items() if pairs)
 
 
-def draws_missing(reading: TopologyResult) -> bool:
+def draws_missing(result: TopologyResult) -> bool:
     """Whether few enough links are missing inside islands to draw each one without hiding the graph."""
-    return len(_links_by_state(reading)[NONE]) <= _MAX_MISSING_LINKS
+    return len(_links_by_state(result)[NONE]) <= _MAX_MISSING_LINKS
 
 
-def _points(reading: TopologyResult, plan: Layout) -> dict[str, Point]:
+def _points(result: TopologyResult, plan: Layout) -> dict[str, Point]:
     points = {
-        name: point for names, island in zip(reading.islands, plan.islands) for name, point in zip(names, island.nodes)
+        name: point for names, island in zip(result.islands, plan.islands) for name, point in zip(names, island.nodes)
     }
-    return {**points, **dict(zip(reading.unseen, plan.apart))}
+    return {**points, **dict(zip(result.outside_islands, plan.apart))}
 
 
 def _hulls(plan: Layout) -> Markup:
@@ -88,23 +88,23 @@ def _labels(plan: Layout) -> Markup:
     return element("g", *texts)
 
 
-def _links_by_state(reading: TopologyResult) -> dict[str, list[tuple[str, str]]]:
+def _links_by_state(result: TopologyResult) -> dict[str, list[tuple[str, str]]]:
     pairs: dict[str, list[tuple[str, str]]] = {BOTH: [], ONE_END: [], NONE: []}
-    for island in reading.islands:
+    for island in result.islands:
         for one, other in combinations(island, 2):
-            mark = reading.mark(one, other)
-            if mark != NONE or {one, other} <= reading.desired:
+            mark = result.link_state(one, other)
+            if mark != NONE or {one, other} <= result.desired:
                 pairs.setdefault(mark, []).append((one, other))
     return pairs
 
 
-def _links(reading: TopologyResult, points: dict[str, Point]) -> Iterator[Markup]:
-    pairs = _links_by_state(reading)
-    if not draws_missing(reading):
+def _links(result: TopologyResult, points: dict[str, Point]) -> Iterator[Markup]:
+    pairs = _links_by_state(result)
+    if not draws_missing(result):
         pairs[NONE] = []
-    planned = [(line.observer, line.node) for line in reading.plan or () if line.action == "connect"]
-    pairs[HEAL] = [pair for pair in planned if points.keys() >= set(pair)]
-    for kind in (BOTH, NONE, ONE_END, HEAL):
+    planned = [(line.observer, line.node) for line in result.plan or () if line.action == "connect"]
+    pairs[PLANNED_LINK] = [pair for pair in planned if points.keys() >= set(pair)]
+    for kind in (BOTH, NONE, ONE_END, PLANNED_LINK):
         if pairs[kind]:
             d = "".join(_line(points[one], points[other]) for one, other in pairs[kind])
             yield element("path", d=d, class_=f"link {kind}{_thickness(len(pairs[kind]))}")
@@ -119,15 +119,15 @@ def _line(one: Point, other: Point) -> str:
     return f"M{_round(one.x)} {_round(one.y)}L{_round(other.x)} {_round(other.y)}"
 
 
-def _node(reading: TopologyResult, number: int, name: str, point: Point) -> Markup:
+def _node(result: TopologyResult, number: int, name: str, point: Point) -> Markup:
     """Draw a node as a disc if it is desired, or else as a diamond. The outline is dashed if it is unreachable."""
     x, y = _round(point.x), _round(point.y)
-    place = next((at for at, island in enumerate(reading.islands, start=1) if name in island), 0)
-    classes = f"node {colour(place)}{' dark' if name in reading.unreachable or not place else ''}"
-    if name not in reading.undesired:
-        shape = element("circle", cx=x, cy=y, r=_round(DISC), class_=classes)
+    place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
+    classes = f"node {colour(place)}{' dark' if name in result.unreachable or not place else ''}"
+    if name not in result.undesired:
+        shape = element("circle", cx=x, cy=y, r=_round(NODE_RADIUS), class_=classes)
     else:
-        side = DISC - 0.4
+        side = NODE_RADIUS - 0.4
         d = f"M{x} {_round(point.y - side)}l{side} {side}l-{side} {side}l-{side} -{side}z"
         shape = element("path", d=d, class_=classes)
     return element(

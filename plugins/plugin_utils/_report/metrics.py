@@ -11,7 +11,7 @@ from time import strptime
 from typing import NamedTuple
 
 from ...module_utils._model.reasons import VERDICTS
-from .reading import ActionRow, TopologyResult, by_name
+from .topology_result import ActionRow, TopologyResult, by_name
 
 _PREFIX = "selfheal_cluster_"
 _STATUSES = ("complete", "partial", "failed")
@@ -48,8 +48,8 @@ _HELP = {
 """The help text of each metric, in output order."""
 
 
-def metrics(readings: Sequence[TopologyResult]) -> str:
-    samples = [sample for reading in by_name(readings) for sample in _samples(reading)]
+def metrics(results: Sequence[TopologyResult]) -> str:
+    samples = [sample for result in by_name(results) for sample in _samples(result)]
     return "".join(_family(metric, [s for s in samples if s.metric == metric]) for metric in _HELP)
 
 
@@ -72,41 +72,41 @@ def _labels(sample: _Sample) -> str:
     return ",".join(f'{key}="{_escaped(value)}"' for key, value in sample.labels)
 
 
-def _samples(reading: TopologyResult) -> Iterator[_Sample]:
-    topology = ("topology", reading.topology)
+def _samples(result: TopologyResult) -> Iterator[_Sample]:
+    topology = ("topology", result.topology)
 
     def sample(metric: str, value: int, *labels: tuple[str, str]) -> _Sample:
         return _Sample(metric, (topology, *labels), value)
 
-    yield sample("failed", int(bool(reading.failure)))
-    yield sample("converged", int(reading.converged))
-    if reading.verdict in VERDICTS:
-        yield from (sample("verdict", int(reading.verdict == one), ("verdict", one)) for one in VERDICTS)
-    if reading.status in _STATUSES:
-        yield from (sample("discovery_status", int(reading.status == one), ("status", one)) for one in _STATUSES)
-    if reading.has_desired_nodes:
-        yield sample("desired_nodes", len(reading.desired))
-    if reading.missing_links is not None:
-        yield sample("missing_links", reading.missing_links)
-    if reading.was_read:
-        yield sample("actual_nodes", len(reading.members))
-        yield sample("islands", len(reading.islands))
-        if reading.table:
-            yield sample("tolerated_failures", reading.table.tolerance)
-        yield sample("unreachable_nodes", len(reading.unreachable))
+    yield sample("failed", int(bool(result.failure)))
+    yield sample("converged", int(result.converged))
+    if result.verdict in VERDICTS:
+        yield from (sample("verdict", int(result.verdict == one), ("verdict", one)) for one in VERDICTS)
+    if result.status in _STATUSES:
+        yield from (sample("discovery_status", int(result.status == one), ("status", one)) for one in _STATUSES)
+    if result.has_desired_nodes:
+        yield sample("desired_nodes", len(result.desired))
+    if result.missing_links is not None:
+        yield sample("missing_links", result.missing_links)
+    if result.was_read:
+        yield sample("actual_nodes", len(result.members))
+        yield sample("islands", len(result.islands))
+        if result.table:
+            yield sample("tolerated_failures", result.table.tolerance)
+        yield sample("unreachable_nodes", len(result.unreachable))
         for action in ("connect", "prune"):
-            if reading.plan is not None:
-                yield sample("planned_nodes", _nodes(reading.plan, action), ("action", action))
-            yield sample("refused_nodes", _nodes(reading.refused, action), ("action", action))
-        if (seconds := _seconds(reading.time)) is not None:
+            if result.plan is not None:
+                yield sample("planned_nodes", _nodes(result.plan, action), ("action", action))
+            yield sample("refused_nodes", _nodes(result.refused, action), ("action", action))
+        if (seconds := _seconds(result.time)) is not None:
             yield sample(_TIME, seconds)
-            for node, time in reading.missing_since.items():
+            for node, time in result.missing_since.items():
                 yield sample(_ABSENT, max(0, seconds - (_seconds(time) or seconds)), ("node", node))
-    if reading.paused is not None:
-        yield sample("paused", int(bool(reading.paused)))
-    if (changed := _seconds(reading.changed)) is not None:
+    if result.paused is not None:
+        yield sample("paused", int(bool(result.paused)))
+    if (changed := _seconds(result.changed)) is not None:
         yield sample("changed_timestamp_seconds", changed)
-    for metric, done in (("connected_nodes", reading.connected), ("pruned_nodes", reading.pruned)):
+    for metric, done in (("connected_nodes", result.connected), ("pruned_nodes", result.pruned)):
         if done is not None:
             yield sample(metric, len({line.node for line in done}))
 

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 
 from ...module_utils._io.text import printable
 from ...module_utils._results.node_explanation import unknown_node_message
-from .markup import clipped
-from .reading import ExplanationRow, TopologyResult, by_name
+from .markup import truncate
 from .table import TableLine
+from .topology_result import ExplanationRow, TopologyResult, by_name
 from .words import BAD, GOOD, WARN
 
 _MAX_TEXT_LENGTH = 500
@@ -20,40 +20,40 @@ _LABEL_WIDTH = 11
 """The width of the label column: the longest label plus one space."""
 
 
-def node_explanations(query: str, readings: Sequence[TopologyResult], width: int = 0) -> list[TableLine]:
+def node_explanations(query: str, results: Sequence[TopologyResult], width: int = 0) -> list[TableLine]:
     """Return the node's explanation from each topology that knows the node, or a hint if none does.
 
     :param query: the node as the user named it.
     :param width: the terminal's width, or 0 to turn wrapping off.
     """
-    ordered = by_name(readings)
+    ordered = by_name(results)
     lines: list[TableLine] = []
-    for reading in ordered:
-        if reading.knows_node:
-            head, *rows = reading.story
-            lines.append(TableLine(printable(f"{reading.topology}: {head.text}"), WARN if head.good is False else GOOD))
+    for result in ordered:
+        if result.knows_node:
+            head, *rows = result.story
+            lines.append(TableLine(printable(f"{result.topology}: {head.text}"), WARN if head.good is False else GOOD))
             lines += [line for row in rows for line in _wrapped(row, width)]
-    if not lines and any(reading.story for reading in ordered):
-        names = frozenset[str]().union(*(reading.desired | reading.members for reading in ordered))
+    if not lines and any(result.story for result in ordered):
+        names = frozenset[str]().union(*(result.desired | result.members for result in ordered))
         lines.append(TableLine(printable(unknown_node_message(query, names)), WARN))
-        advice = next(reading.story for reading in ordered if reading.story)[1:]
+        advice = next(result.story for result in ordered if result.story)[1:]
         lines += [line for row in advice for line in _wrapped(row, width)]
     return [*lines, *_unexplained_topologies(query, ordered)]
 
 
-def _unexplained_topologies(query: str, readings: Sequence[TopologyResult]) -> Iterator[TableLine]:
+def _unexplained_topologies(query: str, results: Sequence[TopologyResult]) -> Iterator[TableLine]:
     """Yield a line for each topology that failed, or that contains the node but uses task files."""
-    for reading in readings:
-        if reading.failure:
-            yield TableLine(printable(f"{reading.topology}: {clipped(reading.failure, _MAX_TEXT_LENGTH)}"), BAD)
-        elif not reading.story and query in reading.desired | reading.members:
+    for result in results:
+        if result.failure:
+            yield TableLine(printable(f"{result.topology}: {truncate(result.failure, _MAX_TEXT_LENGTH)}"), BAD)
+        elif not result.story and query in result.desired | result.members:
             text = "contains the node, but task files give no details about it. Run with -v to see the cluster."
-            yield TableLine(f"{printable(reading.topology)}: {text}", WARN)
+            yield TableLine(f"{printable(result.topology)}: {text}", WARN)
 
 
 def _wrapped(row: ExplanationRow, width: int) -> Iterator[TableLine]:
     label = f"  {row.part.ljust(_LABEL_WIDTH)}"
-    text = printable(clipped(row.text, _MAX_TEXT_LENGTH))
+    text = printable(truncate(row.text, _MAX_TEXT_LENGTH))
     level = WARN if row.good is False else GOOD
     if not width:
         yield TableLine(f"{label}{text}", level)

@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from ...module_utils._model.reasons import Reason
 from . import mesh_drawing as graph
-from .markup import clipped, readable
-from .reading import ONE_END, TopologyResult
+from .markup import format_time, truncate
+from .topology_result import ONE_END, TopologyResult
 from .words import count
 
 _MAX_EXPANDED = 14
@@ -43,11 +43,11 @@ class NodeGroup(NamedTuple):
     omitted: int = 0
 
 
-def node_groups(reading: TopologyResult) -> Iterator[NodeGroup]:
-    remarks = _Remarks(reading)
-    max_expanded = _MAX_EXPANDED if len(reading.order) <= graph.MAX_NODES else 0
+def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
+    remarks = _Remarks(result)
+    max_expanded = _MAX_EXPANDED if len(result.ordered_nodes) <= graph.MAX_NODES else 0
     folded: list[str] = []
-    for title, names in _groups(reading):
+    for title, names in _groups(result):
         is_folded = len(names) > max_expanded
         yield NodeGroup(title, [remarks.row(name, bare=is_folded) for name in names], is_folded)
         folded += names if is_folded else ()
@@ -58,46 +58,46 @@ def node_groups(reading: TopologyResult) -> Iterator[NodeGroup]:
         yield NodeGroup(title, shown, omitted=len(found) - len(shown))
 
 
-def _groups(reading: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
+def _groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
     """Yield ``(title, nodes)`` for each island. Single-node islands come last and share one group."""
-    large = [island for island in reading.islands if len(island) > 1]
-    alone = [name for island in reading.islands[len(large) :] for name in island]
+    large = [island for island in result.islands if len(island) > 1]
+    alone = [name for island in result.islands[len(large) :] for name in island]
     for number, island in enumerate(large, start=1):
         yield f"Island {number} · {count(island, 'node')}", island
     if len(alone) == 1:
-        yield f"Island {len(reading.islands)} · 1 node", alone
+        yield f"Island {len(result.islands)} · 1 node", alone
     elif alone:
-        yield f"Islands {len(large) + 1} to {len(reading.islands)} · 1 node each", alone
-    if reading.unseen:
-        yield f"In no island · {count(reading.unseen, 'node')}", reading.unseen
+        yield f"Islands {len(large) + 1} to {len(result.islands)} · 1 node each", alone
+    if result.outside_islands:
+        yield f"In no island · {count(result.outside_islands, 'node')}", result.outside_islands
 
 
 class _Remarks:
-    def __init__(self, reading: TopologyResult) -> None:
-        self._reading = reading
-        self._number = {name: number for number, name in enumerate(reading.order, start=1)}
-        self._island = {name: number for number, island in enumerate(reading.islands, start=1) for name in island}
-        self._partners = _partners(reading)
+    def __init__(self, result: TopologyResult) -> None:
+        self._result = result
+        self._number = {name: number for number, name in enumerate(result.ordered_nodes, start=1)}
+        self._island = {name: number for number, island in enumerate(result.islands, start=1) for name in island}
+        self._partners = _partners(result)
         self._plan: dict[str, list[str]] = {}
-        for line in reading.plan or ():
+        for line in result.plan or ():
             self._plan.setdefault(line.node, []).append(_planned(line.action, line.reason))
 
     def row(self, name: str, bare: bool = False) -> NodeRow:
         island = self._island.get(name, 0)
-        dark = name in self._reading.unreachable or not island
-        undesired = name in self._reading.undesired
+        dark = name in self._result.unreachable or not island
+        undesired = name in self._result.undesired
         classes = f"chip {graph.colour(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
         return NodeRow(self._number[name], name, classes, [] if bare else self.of(name))
 
     def of(self, name: str) -> list[str]:
-        reading = self._reading
+        result = self._result
         texts = []
-        if name in reading.undesired:
-            since = reading.missing_since.get(name)
-            texts.append(f"not desired since {readable(since)}" if since else "not desired")
-        if name in reading.unreachable:
-            texts.append(f"unreachable: {clipped(reading.unreachable[name], 400)}")
-        elif reading.was_read and name in reading.desired and name not in reading.members:
+        if name in result.undesired:
+            since = result.missing_since.get(name)
+            texts.append(f"not desired since {format_time(since)}" if since else "not desired")
+        if name in result.unreachable:
+            texts.append(f"unreachable: {truncate(result.unreachable[name], 400)}")
+        elif result.was_read and name in result.desired and name not in result.members:
             texts.append("not read")
         missing, one_sided = self._partners.get(name, ([], []))
         texts += [f"missing link to {self._numbers(missing)}"] if missing else []
@@ -116,11 +116,11 @@ def _planned(action: str, reason: str) -> str:
     )
 
 
-def _partners(reading: TopologyResult) -> Mapping[str, tuple[list[str], list[str]]]:
+def _partners(result: TopologyResult) -> Mapping[str, tuple[list[str], list[str]]]:
     """Map each node to two lists of peers in its island: those with a missing link, and those with a one-way link."""
     partners: dict[str, tuple[list[str], list[str]]] = {}
-    for one, other in (pair for island in reading.islands for pair in reading.missing(island)):
-        kind = int(reading.mark(one, other) == ONE_END)
+    for one, other in (pair for island in result.islands for pair in result.missing(island)):
+        kind = int(result.link_state(one, other) == ONE_END)
         for name, partner in ((one, other), (other, one)):
             partners.setdefault(name, ([], []))[kind].append(partner)
     return partners

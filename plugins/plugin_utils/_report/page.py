@@ -13,10 +13,10 @@ from urllib.parse import quote
 from markupsafe import Markup
 
 from ...module_utils._model.reasons import Verdict
-from .reading import TopologyResult, by_name
 from .section import section
 from .style import STYLE, STYLE_HASH
-from .templates import rendered
+from .templates import render_template
+from .topology_result import TopologyResult, by_name
 from .words import BAD, GOOD, NOTICE, STATUSES, WARN, Status, status_of
 
 _POLICY = f"default-src 'none'; style-src '{STYLE_HASH}'; img-src data:; base-uri 'none'; form-action 'none'"
@@ -25,7 +25,7 @@ _NOW = re.compile(r'<(time|span) [^>]*data-now="">[^<]*</\1>')
 
 
 def page(
-    readings: Sequence[TopologyResult],
+    results: Sequence[TopologyResult],
     title: str,
     time: str,
     refresh: int = 0,
@@ -37,17 +37,17 @@ def page(
     :param refresh: the browser's reload interval in seconds, or 0 for no reloading.
     :param commands: the command that converges each topology, keyed by topology name.
     """
-    ranked = worst_first(readings)
-    level = min((status_of(reading) for reading in ranked), default=STATUSES[Verdict.WHOLE]).level
-    return rendered(
+    ranked = worst_first(results)
+    level = min((status_of(result) for result in ranked), default=STATUSES[Verdict.WHOLE]).level
+    return render_template(
         "page.html.j2",
         title=title,
         time=time,
         refresh=refresh,
         headline=_headline(ranked) if len(ranked) > 1 else None,
         sections=[
-            section(reading, f"t{number}", commands.get(reading.topology, ""))
-            for number, reading in enumerate(ranked, start=1)
+            section(result, f"t{number}", commands.get(result.topology, ""))
+            for number, result in enumerate(ranked, start=1)
         ],
         policy=_POLICY,
         icon=_icon(_ICON_COLOURS[level]),
@@ -60,8 +60,8 @@ def without_timestamps(text: str) -> str:
     return _NOW.sub("", text)
 
 
-def worst_first(readings: Sequence[TopologyResult]) -> list[TopologyResult]:
-    return sorted(by_name(readings), key=lambda reading: status_of(reading).rank)
+def worst_first(results: Sequence[TopologyResult]) -> list[TopologyResult]:
+    return sorted(by_name(results), key=lambda result: status_of(result).rank)
 
 
 def _icon(colour: str) -> str:
@@ -69,9 +69,9 @@ def _icon(colour: str) -> str:
     return "data:image/svg+xml," + quote(f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16">{circle}</svg>')
 
 
-def _headline(readings: Sequence[TopologyResult]) -> Status:
+def _headline(results: Sequence[TopologyResult]) -> Status:
     """Return the overall status of several topologies."""
-    troubled = [status for status in map(status_of, readings) if status.level in (BAD, WARN)]
+    troubled = [status for status in map(status_of, results) if status.level in (BAD, WARN)]
     if not troubled:
-        return STATUSES[Verdict.WHOLE]._replace(label=f"all {len(readings)} topologies are healthy")
-    return Status(0, min(troubled).level, f"{len(troubled)} of {len(readings):,} topologies need attention")
+        return STATUSES[Verdict.WHOLE]._replace(label=f"all {len(results)} topologies are healthy")
+    return Status(0, min(troubled).level, f"{len(troubled)} of {len(results):,} topologies need attention")

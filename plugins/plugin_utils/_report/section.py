@@ -11,17 +11,17 @@ from typing import NamedTuple
 from markupsafe import Markup
 
 from ...module_utils._model.reasons import Reason
-from ...module_utils._results.causes import causes
+from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.operations import event_word
 from . import mesh_drawing as graph
 from .findings import explanation
 from .legend import LegendItem, legend
-from .markup import clipped
+from .markup import truncate
 from .matrix import matrix
 from .members import MemberRow, headings_of, member_rows
 from .node_list import NodeGroup, node_groups
-from .reading import ActionRow, EventRow, MemberList, TopologyResult
-from .words import Status, count, describe_reason, done_verb, quorum_of, status_of, summary_of
+from .topology_result import ActionRow, EventRow, MemberList, TopologyResult
+from .words import Status, count, describe_reason, past_tense_verb, quorum_of, status_of, summary_of
 
 _MAX_ROWS = 100
 _MAX_EVENTS = 50
@@ -94,100 +94,101 @@ class Section(NamedTuple):
     parts: list[Part]
 
 
-def section(reading: TopologyResult, anchor: str, command: str) -> Section:
+def section(result: TopologyResult, anchor: str, command: str) -> Section:
     """Build the section for one topology.
 
     :param command: the command that converges the topology, or empty if it is unknown.
     """
     return Section(
         anchor=anchor,
-        topology=reading.topology,
-        status=status_of(reading),
-        sentence=summary_of(reading, with_causes=not reading.views),
-        facts=list(_facts(reading)),
-        mesh=_mesh(reading) if reading.order and not reading.keeps_table else None,
-        members=_members(reading, reading.table) if reading.table else None,
-        parts=[part for part in _parts(reading, command) if part.rows or part.empty_text],
+        topology=result.topology,
+        status=status_of(result),
+        sentence=summary_of(result, with_causes=not result.views),
+        facts=list(_facts(result)),
+        mesh=_mesh(result) if result.ordered_nodes and not result.keeps_table else None,
+        members=_members(result, result.table) if result.table else None,
+        parts=[part for part in _parts(result, command) if part.rows or part.empty_text],
     )
 
 
-def _facts(reading: TopologyResult) -> Iterator[Fact]:
+def _facts(result: TopologyResult) -> Iterator[Fact]:
     """Yield the headline figures. Unknown figures are omitted, because 0 would be misleading."""
-    known = reading.was_read
-    if reading.has_desired_nodes:
-        yield _number("desired", len(reading.desired))
-    if reading.table:
-        yield _number("members", len(reading.table.members))
-    elif known and not reading.keeps_table:
-        yield _number("members", len(reading.members))
-        yield _number("islands", len(reading.islands), len(reading.islands) > 1)
-        if reading.missing_links is not None:
-            yield _number("missing links", reading.missing_links, reading.missing_links > 0)
+    known = result.was_read
+    if result.has_desired_nodes:
+        yield _number("desired", len(result.desired))
+    if result.table:
+        yield _number("members", len(result.table.members))
+    elif known and not result.keeps_table:
+        yield _number("members", len(result.members))
+        yield _number("islands", len(result.islands), len(result.islands) > 1)
+        if result.missing_links is not None:
+            yield _number("missing links", result.missing_links, result.missing_links > 0)
     if known:
-        yield _number("unreachable", len(reading.unreachable), bool(reading.unreachable))
-        yield _number("refused", len(reading.refused), bool(reading.refused))
-    if reading.paused:
+        yield _number("unreachable", len(result.unreachable), bool(result.unreachable))
+        yield _number("refused", len(result.refused), bool(result.refused))
+    if result.paused:
         yield Fact("changes", "paused", "text wrong")
-    if reading.status:
-        yield Fact("discovery", reading.status, "text" if reading.status == "complete" else "text wrong")
-    if reading.time:
-        yield Fact("read" if known else "tried", reading.time, "text", is_time=True)
+    if result.status:
+        yield Fact("discovery", result.status, "text" if result.status == "complete" else "text wrong")
+    if result.time:
+        yield Fact("read" if known else "tried", result.time, "text", is_time=True)
 
 
 def _number(name: str, number: int, is_wrong: bool = False) -> Fact:
     return Fact(name, f"{number:,}", "wrong" if is_wrong else "")
 
 
-def _mesh(reading: TopologyResult) -> Mesh:
-    small = len(reading.order) <= graph.MAX_NODES
+def _mesh(result: TopologyResult) -> Mesh:
+    small = len(result.ordered_nodes) <= graph.MAX_NODES
     return Mesh(
-        size=count(reading.order, "node"),
+        size=count(result.ordered_nodes, "node"),
         is_graph=small,
-        picture=graph.graph(reading) if small else matrix(reading),
-        legend=list(legend(reading, small)),
-        groups=list(node_groups(reading)),
+        picture=graph.graph(result) if small else matrix(result),
+        legend=list(legend(result, small)),
+        groups=list(node_groups(result)),
     )
 
 
-def _members(reading: TopologyResult, table: MemberList) -> Members:
-    rows = member_rows(reading, table)
+def _members(result: TopologyResult, table: MemberList) -> Members:
+    rows = member_rows(result, table)
     votes = [number < table.running for number in range(len(table.voters))]
-    quorum = quorum_of(reading, table)
+    quorum = quorum_of(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
     return Members(headings_of(rows), rows, votes, table.quorum, outlook)
 
 
-def _parts(reading: TopologyResult, command: str) -> Iterator[Part]:
-    reasons = [reason for reason in reading.reasons if reason not in reading.failure]
+def _parts(result: TopologyResult, command: str) -> Iterator[Part]:
+    reasons = [reason for reason in result.reasons if reason not in result.failure]
     yield _part(
-        _REASON_TITLES.get(reading.status, "Why the cluster is not whole"),
-        (Row(clipped(one, _MAX_REASON_LENGTH)) for one in reasons),
+        _REASON_TITLES.get(result.status, "Why the cluster is not whole"),
+        (Row(truncate(one, _MAX_REASON_LENGTH)) for one in reasons),
     )
-    if reading.keeps_table:
-        found = causes(reading.unreachable)
+    if result.keeps_table:
+        found = group_by_cause(result.unreachable)
         yield _part(
-            "Unreachable", (Row(node=reading.few(names), why=clipped(why, _MAX_REASON_LENGTH)) for names, why in found)
+            "Unreachable",
+            (Row(node=result.abbreviate(names), why=truncate(why, _MAX_REASON_LENGTH)) for names, why in found),
         )
-    if reading.plan is not None:
-        planned = [row for row in reading.plan if row.action in ("connect", "prune")]
-        part = _part("Planned changes", (_action(row, reading) for row in planned), "None." if reading.was_read else "")
+    if result.plan is not None:
+        planned = [row for row in result.plan if row.action in ("connect", "prune")]
+        part = _part("Planned changes", (_action(row, result) for row in planned), "None." if result.was_read else "")
         yield part._replace(command=command if planned else "")
-    if reading.connected is not None or reading.pruned is not None:
+    if result.connected is not None or result.pruned is not None:
         done = (
-            _action(row, reading)._replace(word=done_verb(row), why="") if row.operation else _action(row, reading)
-            for row in reading.done
+            _action(row, result)._replace(word=past_tense_verb(row), why="") if row.operation else _action(row, result)
+            for row in result.done
         )
-        yield _part("Changes made", done, "None were needed." if reading.converged else "None.")
-    waiting = [row for row in reading.refused if row.reason == Reason.AWAITING_START]
-    yield _part("Waiting to be started", (_action(row, reading)._replace(word="") for row in waiting))
-    yield _part("Refused changes", (_action(row, reading) for row in reading.refused if row not in waiting))
-    if reading.paused:
-        yield _part("Paused", [Row(clipped(reading.paused, _MAX_REASON_LENGTH))])
-    if reading.changing:
-        yield _part("Change in progress", [Row(clipped(reading.changing, _MAX_REASON_LENGTH))])
-    yield _part("Recent changes", (_event(event, reading) for event in reversed(reading.changes)))
-    newest = reversed(reading.events[-_MAX_EVENTS:])
-    yield _part("Recent events", (_event(event, reading) for event in newest), total=len(reading.events))
+        yield _part("Changes made", done, "None were needed." if result.converged else "None.")
+    waiting = [row for row in result.refused if row.reason == Reason.AWAITING_START]
+    yield _part("Waiting to be started", (_action(row, result)._replace(word="") for row in waiting))
+    yield _part("Refused changes", (_action(row, result) for row in result.refused if row not in waiting))
+    if result.paused:
+        yield _part("Paused", [Row(truncate(result.paused, _MAX_REASON_LENGTH))])
+    if result.changing:
+        yield _part("Change in progress", [Row(truncate(result.changing, _MAX_REASON_LENGTH))])
+    yield _part("Recent changes", (_event(event, result) for event in reversed(result.changes)))
+    newest = reversed(result.events[-_MAX_EVENTS:])
+    yield _part("Recent events", (_event(event, result) for event in newest), total=len(result.events))
 
 
 def _part(title: str, rows: Iterable[Row], empty_text: str = "", total: int = 0) -> Part:
@@ -199,20 +200,20 @@ def _part(title: str, rows: Iterable[Row], empty_text: str = "", total: int = 0)
     return Part(title, rows[:_MAX_ROWS], empty_text, max(total, len(rows)) - len(rows[:_MAX_ROWS]))
 
 
-def _action(row: ActionRow, reading: TopologyResult) -> Row:
-    observer = reading.display_name(row.observer) if row.observer != row.node else ""
+def _action(row: ActionRow, result: TopologyResult) -> Row:
+    observer = result.display_name(row.observer) if row.observer != row.node else ""
     why = (
         ""
         if row.operation and row.reason in (Reason.MISSING, Reason.ISLAND)
-        else clipped(explanation(row, reading), _MAX_REASON_LENGTH)
+        else truncate(explanation(row, result), _MAX_REASON_LENGTH)
     )
-    node, preposition = reading.display_name(row.node), "via" if row.operation else "from"
+    node, preposition = result.display_name(row.node), "via" if row.operation else "from"
     return Row(word=row.verb.infinitive, node=node, observer=observer, why=why, preposition=preposition)
 
 
-def _event(event: EventRow, reading: TopologyResult) -> Row:
-    why = describe_reason(clipped(event.reason, _MAX_REASON_LENGTH))
+def _event(event: EventRow, result: TopologyResult) -> Row:
+    why = describe_reason(truncate(event.reason, _MAX_REASON_LENGTH))
     if event.run:
         why = f"{why}, by the run {event.run}"
     word = event_word(event.event, event.operation).replace("_", " ")
-    return Row(word=word, node=reading.display_name(event.node), time=event.time, why=why)
+    return Row(word=word, node=result.display_name(event.node), time=event.time, why=why)

@@ -13,9 +13,9 @@ from ...module_utils._io.text import printable
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Verdict
 from . import findings, members
-from .markup import clipped
-from .reading import ActionRow, MemberList, TopologyResult, by_name
-from .words import GOOD, done_verb, quorum_of, status_of
+from .markup import truncate
+from .topology_result import ActionRow, MemberList, TopologyResult, by_name
+from .words import GOOD, past_tense_verb, quorum_of, status_of
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
 _NUMERIC_COLUMNS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
@@ -38,7 +38,7 @@ class TableLine(NamedTuple):
 
 
 def table(
-    readings: Sequence[TopologyResult], would: bool = False, width: int = 0, is_limited: bool = False
+    results: Sequence[TopologyResult], would: bool = False, width: int = 0, is_limited: bool = False
 ) -> list[TableLine]:
     """Return the member lists, the table of topologies, and the details on each topology.
 
@@ -46,94 +46,94 @@ def table(
     :param width: the terminal's width, or 0 to turn wrapping off.
     :param is_limited: whether ``--limit`` selected the topologies.
     """
-    ordered = by_name(readings)
+    ordered = by_name(results)
     lines: list[TableLine] = []
     listed = set()
-    for reading in ordered:
-        is_wanted = is_limited or len(ordered) <= _LARGE_FLEET or reading.verdict != Verdict.WHOLE
-        if reading.table and reading.plan is not None and is_wanted:  # only an inspection returns a plan
-            lines += _member_list(reading, reading.table, width)
-            listed.add(reading.topology)
-    kinds = {reading.keeps_table for reading in ordered if reading.was_read}
+    for result in ordered:
+        is_wanted = is_limited or len(ordered) <= _LARGE_FLEET or result.verdict != Verdict.WHOLE
+        if result.table and result.plan is not None and is_wanted:  # only an inspection returns a plan
+            lines += _member_list(result, result.table, width)
+            listed.add(result.topology)
+    kinds = {result.keeps_table for result in ordered if result.was_read}
     headings = [heading for heading in _HEADINGS if heading != "ISLANDS" or kinds != {True}]
-    rows = _aligned(headings, [dict(zip(_HEADINGS, _cells(reading, would))) for reading in ordered])
-    lines += map(TableLine, rows, (GOOD, *(status_of(reading).level for reading in ordered)))
-    for reading in ordered:
-        level = status_of(reading).level
-        texts = details(reading, would, with_quorum=reading.topology not in listed)
+    rows = _aligned(headings, [dict(zip(_HEADINGS, _cells(result, would))) for result in ordered])
+    lines += map(TableLine, rows, (GOOD, *(status_of(result).level for result in ordered)))
+    for result in ordered:
+        level = status_of(result).level
+        texts = details(result, would, with_quorum=result.topology not in listed)
         lines += [TableLine(line, level) for text in texts for line in _wrapped(text, width)]
     return lines
 
 
-def details(reading: TopologyResult, would: bool = False, with_quorum: bool = False) -> list[str]:
+def details(result: TopologyResult, would: bool = False, with_quorum: bool = False) -> list[str]:
     """Return the lines that are shown below the table for one topology."""
-    return [printable(f"{reading.topology}: {text}") for text in _details(reading, would, with_quorum)]
+    return [printable(f"{result.topology}: {text}") for text in _details(result, would, with_quorum)]
 
 
-def _member_list(reading: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
-    rows = members.member_rows(reading, listed)
+def _member_list(result: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
+    rows = members.member_rows(result, listed)
     cells = [{heading.upper(): printable(text) for heading, text in row.cells.items()} for row in rows]
     headings = members.headings_of(rows)
     for dropped in range(len(_OPTIONAL_COLUMNS) + 1):
         texts = _aligned([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
         if not width or max(map(len, texts)) + 2 <= width:
             break
-    yield TableLine(printable(f"{reading.topology}: {listed.system} members"))
+    yield TableLine(printable(f"{result.topology}: {listed.system} members"))
     yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
-    quorum = quorum_of(reading, listed)
+    quorum = quorum_of(result, listed)
     yield from (TableLine(line, quorum.level) for line in _wrapped(printable(quorum.label), width))
     yield TableLine("")
 
 
-def diagrams(readings: Sequence[TopologyResult]) -> Iterator[TableLine]:
+def diagrams(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
     """Yield each topology's diagram, and below it every planned and refused action."""
-    for reading in by_name(readings):
+    for result in by_name(results):
         actions = [
-            f"{row.verb.infinitive} {reading.display_name(row.node)}"
-            f"{f' from {reading.display_name(row.observer)}' if row.observer else ''}"
+            f"{row.verb.infinitive} {result.display_name(row.node)}"
+            f"{f' from {result.display_name(row.observer)}' if row.observer else ''}"
             f"{'' if row.operation else f' ({row.reason})'}"
-            for row in reading.plan or ()
+            for row in result.plan or ()
             if row.action != "refuse"
         ]
-        for row in reading.refused:
+        for row in result.refused:
             when = "once it is confirmed" if row.reason == Reason.UNCONFIRMED else f"is refused ({row.reason})"
-            actions.append(f"{row.verb.infinitive} {reading.display_name(row.node)} {when}")
-        if reading.diagram:
-            nothing = ["Nothing to do."] if reading.converged and reading.plan is not None else []
-            lines = (*reading.diagram, "", *reading.reasons, *(actions or nothing), "")
+            actions.append(f"{row.verb.infinitive} {result.display_name(row.node)} {when}")
+        if result.diagram:
+            nothing = ["Nothing to do."] if result.converged and result.plan is not None else []
+            lines = (*result.diagram, "", *result.reasons, *(actions or nothing), "")
             yield from (TableLine(printable(line)) for line in lines)
 
 
-def nodes_of(reading: TopologyResult) -> tuple[int, int] | None:
+def node_counts(result: TopologyResult) -> tuple[int, int] | None:
     """Return the number of desired nodes in the largest island and in total, or None if the discovery failed."""
-    if not reading.has_desired_nodes:
+    if not result.has_desired_nodes:
         return None
-    largest = reading.islands[0] if reading.islands else ()
-    return len(reading.desired.intersection(largest)), len(reading.desired)
+    largest = result.islands[0] if result.islands else ()
+    return len(result.desired.intersection(largest)), len(result.desired)
 
 
-def _details(reading: TopologyResult, would: bool, with_quorum: bool) -> Iterator[str]:
+def _details(result: TopologyResult, would: bool, with_quorum: bool) -> Iterator[str]:
     """Yield one line for each kind of change and each problem."""
-    failure = "" if reading.verdict == Verdict.NO_NODE_ANSWERS and reading.unreachable else reading.failure
+    failure = "" if result.verdict == Verdict.NO_NODE_ANSWERS and result.unreachable else result.failure
     if failure:
-        yield clipped("; ".join(failure.splitlines()), _MAX_TEXT_LENGTH)
-    for verb, rows in _by_verb(reading.done, would).items():
+        yield truncate("; ".join(failure.splitlines()), _MAX_TEXT_LENGTH)
+    for verb, rows in _by_verb(result.done, would).items():
         # A joining node loses its own data, so name the cluster that it joins.
         hosts = {row.observer for row in rows if row.operation == Operation.JOIN}
-        to = f" to {reading.few(hosts)}" if len(hosts) == 1 else ""
-        yield f"{verb} {reading.few({row.node for row in rows})}{to}"
-    planned = (row for row in reading.plan or () if row.action in ("connect", "prune"))
+        to = f" to {result.abbreviate(hosts)}" if len(hosts) == 1 else ""
+        yield f"{verb} {result.abbreviate({row.node for row in rows})}{to}"
+    planned = (row for row in result.plan or () if row.action in ("connect", "prune"))
     for verb, rows in _by_verb(planned, would=True).items():
-        yield f"{verb} {reading.few({row.node for row in rows})}"
-    yield from (clipped(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable(reading) if one.fact not in failure)
-    if with_quorum and reading.table and reading.table.tolerance < 1 and len(reading.table.voters) > 2:
-        yield quorum_of(reading, reading.table).label
-    if reading.paused:
-        yield f"paused: {clipped(reading.paused, _MAX_TEXT_LENGTH)}"
-    if reading.changing:
-        yield f"being changed by {clipped(reading.changing, _MAX_TEXT_LENGTH)}"
-    yield from (finding.text for finding in findings.refusals(reading))
-    reasons = [clipped(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reasons(reading)]
+        yield f"{verb} {result.abbreviate({row.node for row in rows})}"
+    yield from (truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable(result) if one.fact not in failure)
+    if with_quorum and result.table and result.table.tolerance < 1 and len(result.table.voters) > 2:
+        yield quorum_of(result, result.table).label
+    if result.paused:
+        yield f"paused: {truncate(result.paused, _MAX_TEXT_LENGTH)}"
+    if result.changing:
+        yield f"being changed by {truncate(result.changing, _MAX_TEXT_LENGTH)}"
+    yield from (finding.text for finding in findings.refusals(result))
+    reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reasons(result)]
     yield from reasons[:_MAX_REASONS]
     if len(reasons) > _MAX_REASONS:
         yield f"and {len(reasons) - _MAX_REASONS} more reasons"
@@ -142,23 +142,23 @@ def _details(reading: TopologyResult, would: bool, with_quorum: bool) -> Iterato
 def _by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:
     groups: dict[str, list[ActionRow]] = {}
     for row in rows:
-        groups.setdefault(done_verb(row, would), []).append(row)
+        groups.setdefault(past_tense_verb(row, would), []).append(row)
     return groups
 
 
-def _cells(reading: TopologyResult, would: bool) -> tuple[str, ...]:
-    nodes = nodes_of(reading)
-    if nodes and reading.table:
-        nodes = sum(one.state == RUNS and one.name in reading.desired for one in reading.table.voters), nodes[1]
-    known = reading.was_read
-    counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _by_verb(reading.done, would).items())
+def _cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
+    nodes = node_counts(result)
+    if nodes and result.table:
+        nodes = sum(one.state == RUNS and one.name in result.desired for one in result.table.voters), nodes[1]
+    known = result.was_read
+    counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _by_verb(result.done, would).items())
     return (
-        printable(reading.topology),
-        status_of(reading).label,
+        printable(result.topology),
+        status_of(result).label,
         f"{nodes[0]}/{nodes[1]}" if nodes else _UNKNOWN,
-        str(len(reading.islands)) if known and not reading.keeps_table else _UNKNOWN,
-        str(len(reading.unreachable)) if known else _UNKNOWN,
-        str(len(reading.refused)) if known else _UNKNOWN,
+        str(len(result.islands)) if known and not result.keeps_table else _UNKNOWN,
+        str(len(result.unreachable)) if known else _UNKNOWN,
+        str(len(result.refused)) if known else _UNKNOWN,
         printable(", ".join(counts)) or _UNKNOWN,
     )
 

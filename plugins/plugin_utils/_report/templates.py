@@ -13,13 +13,13 @@ from pathlib import Path
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
-from .markup import clipped, readable, visible
+from .markup import escape_invisible, format_time, truncate
 
 _DIRECTORY = Path(__file__).parents[3] / "roles" / "report" / "templates"
 _INDENTATION = re.compile(r"^ +", re.MULTILINE)
 
 
-def rendered(template: str, **values: object) -> str:
+def render_template(template: str, **values: object) -> str:
     """Render a template from the role ``report``, given by its file name."""
     return _environment().get_template(template).render(values)
 
@@ -37,11 +37,11 @@ def _environment() -> Environment:
     environment = Environment(
         loader=_Loader(_DIRECTORY), autoescape=True, finalize=_visible, undefined=StrictUndefined, trim_blocks=True
     )
-    environment.filters["clipped"] = clipped
-    environment.filters["readable"] = readable
+    environment.filters["clipped"] = truncate
+    environment.filters["format_time"] = format_time
     return environment
 
 
 def _visible(value: object) -> object:
     """Make the invisible characters in a template value visible, before the value is escaped."""
-    return visible(value) if isinstance(value, str) and not isinstance(value, Markup) else value
+    return escape_invisible(value) if isinstance(value, str) and not isinstance(value, Markup) else value

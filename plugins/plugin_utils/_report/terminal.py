@@ -20,8 +20,8 @@ from .check import check_json, check_lines, line_of
 from .files import ReportFile
 from .findings import omitted_findings
 from .node_explanation import node_explanations
-from .reading import TopologyResult
 from .table import TableLine, details, diagrams, table
+from .topology_result import TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN
 from .writing import path_of, write_files
 
@@ -32,28 +32,33 @@ _AWX_MESSAGE_LIMIT = 1024
 
 
 def show_table(
-    readings: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
+    topology_results: Sequence[TopologyResult],
+    options: Mapping[str, Any],
+    variables: Mapping[str, Any],
+    check_mode: bool,
 ) -> dict[str, Any]:
     """Print the table, or the explanation of one node. Return the result of writing the page and the metrics."""
     node, width = options["node"], _terminal_width()
     if node:
-        lines = node_explanations(node, readings, width)
-        _warn_of_omitted_findings(readings, lambda one: " ".join(line.text for line in node_explanations(node, [one])))
+        lines = node_explanations(node, topology_results, width)
+        _warn_of_omitted_findings(
+            topology_results, lambda one: " ".join(line.text for line in node_explanations(node, [one]))
+        )
     else:
-        lines = table(readings, check_mode, width, is_limited=bool(variables.get("ansible_limit")))
-        _warn_of_omitted_findings(readings, lambda one: " ".join(details(one)))
-    _print([*diagrams(readings), *lines] if Display().verbosity else lines)
-    return write_files(readings, options, variables, check_mode)
+        lines = table(topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit")))
+        _warn_of_omitted_findings(topology_results, lambda one: " ".join(details(one)))
+    _print([*diagrams(topology_results), *lines] if Display().verbosity else lines)
+    return write_files(topology_results, options, variables, check_mode)
 
 
-def show_check(readings: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
+def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
     """Print one line for each topology, and write the same facts as JSON to ``output``."""
-    _warn_of_omitted_findings(readings, line_of)
-    _print(check_lines(readings, allow))
+    _warn_of_omitted_findings(topology_results, line_of)
+    _print(check_lines(topology_results, allow))
     if output:
         path = path_of(output)
         try:
-            ReportFile(path, check_json(readings, allow, utc_now()), 0o644, str).write(check_mode=False)
+            ReportFile(path, check_json(topology_results, allow, utc_now()), 0o644, str).write(check_mode=False)
         except OSError as error:
             raise AnsibleActionFail(f"check_output: {path} cannot be written: {error.strerror}") from error
 
@@ -73,14 +78,16 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
         _print(lines)
 
 
-def _warn_of_omitted_findings(readings: Sequence[TopologyResult], shown: Callable[[TopologyResult], str]) -> None:
+def _warn_of_omitted_findings(
+    topology_results: Sequence[TopologyResult], shown: Callable[[TopologyResult], str]
+) -> None:
     """Warn about each finding that is missing from the topology's output, which ``shown`` returns.
 
     The runs leave these warnings to the report. ``Display.warning`` is not used, because it would attach them to the
     task's result, which a callback may hide.
     """
-    for reading in readings:
-        for warning in omitted_findings(reading, shown(reading)):
+    for topology_result in topology_results:
+        for warning in omitted_findings(topology_result, shown(topology_result)):
             Display().display(f"[WARNING]: {warning}", color=C.config.get_config_value("COLOR_WARN"), stderr=True)
 
 

@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
-from ...module_utils._results.causes import causes
-from .reading import UNDER_WAY, ActionRow, MemberList, TopologyResult
+from ...module_utils._results.causes import group_by_cause
+from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
 _MAX_CAUSES = 3
@@ -41,38 +41,38 @@ STATUSES: dict[str, Status] = {
 """The status of each verdict."""
 
 
-def status_of(reading: TopologyResult) -> Status:
+def status_of(result: TopologyResult) -> Status:
     """Return the status for the verdict, raised to BAD if the run failed for an unrelated reason."""
-    if reading.host_unreachable:
+    if result.host_unreachable:
         return HOST_UNREACHABLE
-    status = STATUSES.get(reading.verdict, RUN_FAILED)
-    if reading.failure and reading.verdict not in STATE_UNKNOWN and not reading.failed_on:
+    status = STATUSES.get(result.verdict, RUN_FAILED)
+    if result.failure and result.verdict not in STATE_UNKNOWN and not result.failed_on:
         return status._replace(rank=RUN_FAILED.rank, level=BAD)
     return status
 
 
-def summary_of(reading: TopologyResult, with_causes: bool = True) -> str:
+def summary_of(result: TopologyResult, with_causes: bool = True) -> str:
     """Describe the cluster and name the nodes at fault.
 
     :param with_causes: whether to add why nodes are unreachable.
     """
-    status = status_of(reading)
+    status = status_of(result)
     if status == HOST_UNREACHABLE:
-        return f"Ansible could not reach this topology's host, so the cluster's state is unknown: {reading.failure}"
-    if not reading.was_read and (reading.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)):
-        return f"The cluster's state is unknown: {reading.failure or '; '.join(reading.reasons)}"
+        return f"Ansible could not reach this topology's host, so the cluster's state is unknown: {result.failure}"
+    if not result.was_read and (result.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)):
+        return f"The cluster's state is unknown: {result.failure or '; '.join(result.reasons)}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
-        return f"No node answers ({len(reading.desired)} desired). {_unreachable(reading, with_causes)}".rstrip()
+        return f"No node answers ({len(result.desired)} desired). {_unreachable(result, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
-        known = f"{count(reading.members, 'member')} known" if reading.members else "no member could be queried"
+        known = f"{count(result.members, 'member')} known" if result.members else "no member could be queried"
         return f"The source lists no nodes; {known}."
-    shape = quorum_of(reading, reading.table).label if reading.table else _membership_summary(reading)
-    faults = (f"{label}: {reading.few(names)}." for label, names in _faults(reading) if names)
-    text = " ".join(filter(None, (f"{shape}.", *faults, _unreachable(reading, with_causes))))
-    return f"{text} The run failed: {reading.failure}" if reading.failure and not reading.failed_on else text
+    shape = quorum_of(result, result.table).label if result.table else _membership_summary(result)
+    faults = (f"{label}: {result.abbreviate(names)}." for label, names in _faults(result) if names)
+    text = " ".join(filter(None, (f"{shape}.", *faults, _unreachable(result, with_causes))))
+    return f"{text} The run failed: {result.failure}" if result.failure and not result.failed_on else text
 
 
-def quorum_of(reading: TopologyResult, table: MemberList) -> Status:
+def quorum_of(result: TopologyResult, table: MemberList) -> Status:
     """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
     has_leader = all(member.role != Role.MEMBER for member in table.members)
     running = f"{table.running} of {count(table.voters, 'voter' if has_leader else 'member')} running"
@@ -84,59 +84,59 @@ def quorum_of(reading: TopologyResult, table: MemberList) -> Status:
         level, outlook = WARN, "no further failure is tolerated"
     else:
         level, outlook = GOOD, f"{count(table.tolerance, 'failure')} tolerated"
-    leader = f", leader {reading.display_name(table.leader)}" if table.leader else ""
+    leader = f", leader {result.display_name(table.leader)}" if table.leader else ""
     return Status(0, level, f"{running}{leader}, quorum {table.quorum}: {outlook}")
 
 
-def _faults(reading: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
+def _faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
     """Yield each kind of fault with its nodes, apart from unreachable ones."""
-    outsiders = set(reading.outsiders) - reading.unreachable.keys()
-    if reading.table:
-        members = reading.table.members
-        stopped = {one.name for one in members if one.state not in (RUNS, UNSTARTED)} - reading.unreachable.keys()
-        yield "Not a member", reading.outsiders
+    outsiders = set(result.outsiders) - result.unreachable.keys()
+    if result.table:
+        members = result.table.members
+        stopped = {one.name for one in members if one.state not in (RUNS, UNSTARTED)} - result.unreachable.keys()
+        yield "Not a member", result.outsiders
         yield "Not started", {one.name for one in members if one.state == UNSTARTED}
         yield "Not yet promoted", {one.name for one in members if one.state == RUNS and not one.votes}
-        yield "Cut off", stopped & reading.views.keys()
-        yield "Not running", stopped - reading.views.keys()
+        yield "Cut off", stopped & result.views.keys()
+        yield "Not running", stopped - result.views.keys()
         yield (
             "Lacks replicas",
-            {row.node for row in (*(reading.plan or ()), *reading.refused) if row.operation == Operation.ADD_REPLICA},
+            {row.node for row in (*(result.plan or ()), *result.refused) if row.operation == Operation.ADD_REPLICA},
         )
-    elif not reading.keeps_table:
-        answering = set(reading.islands[0] if reading.islands else ()) - reading.unreachable.keys()
+    elif not result.keeps_table:
+        answering = set(result.islands[0] if result.islands else ()) - result.unreachable.keys()
         yield "Outside the largest island", outsiders
-        yield "Missing links between", {name for link in reading.missing(answering) for name in link}
-    yield "Not desired", reading.undesired
+        yield "Missing links between", {name for link in result.missing(answering) for name in link}
+    yield "Not desired", result.undesired
 
 
-def _unreachable(reading: TopologyResult, with_causes: bool) -> str:
+def _unreachable(result: TopologyResult, with_causes: bool) -> str:
     """Name the unreachable nodes by cause."""
-    problems = reading.unreachable
+    problems = result.unreachable
     if not problems:
         return ""
-    found = sorted(causes(problems), key=lambda cause: -len(cause[0]))
+    found = sorted(group_by_cause(problems), key=lambda cause: -len(cause[0]))
     if not with_causes or len(found) > _MAX_CAUSES:
-        return f"Unreachable: {reading.few(problems)}."
-    groups = ((reading.few(names), cause) for names, cause in found)
+        return f"Unreachable: {result.abbreviate(problems)}."
+    groups = ((result.abbreviate(names), cause) for names, cause in found)
     texts = (cause if cause.startswith(f"{names} ") else f"{names} ({cause})" for names, cause in groups)
     return f"Unreachable: {'; '.join(texts)}."
 
 
-def _membership_summary(reading: TopologyResult) -> str:
-    if reading.keeps_table:
+def _membership_summary(result: TopologyResult) -> str:
+    if result.keeps_table:
         return "The member list is unknown"
-    members = count(reading.members, "member")
-    missing = f", {count(reading.missing_links, 'missing link')}" if reading.missing_links else ""
-    if len(reading.islands) > 1:
-        sizes = ", ".join(str(len(island)) for island in reading.islands[:8])
-        more = ", …" if len(reading.islands) > 8 else ""
-        return f"{members} in {len(reading.islands)} islands ({sizes}{more}){missing}"
-    linked = ", each linked with all others" if reading.converged and not reading.unreachable else ""
-    return f"{members} in one island{missing or linked}" if reading.members else "no member"
+    members = count(result.members, "member")
+    missing = f", {count(result.missing_links, 'missing link')}" if result.missing_links else ""
+    if len(result.islands) > 1:
+        sizes = ", ".join(str(len(island)) for island in result.islands[:8])
+        more = ", …" if len(result.islands) > 8 else ""
+        return f"{members} in {len(result.islands)} islands ({sizes}{more}){missing}"
+    linked = ", each linked with all others" if result.converged and not result.unreachable else ""
+    return f"{members} in one island{missing or linked}" if result.members else "no member"
 
 
-def done_verb(row: ActionRow, would: bool = False) -> str:
+def past_tense_verb(row: ActionRow, would: bool = False) -> str:
     """Return the verb for a change that was made, or would be made."""
     if would:
         return f"would {row.verb.infinitive}"

@@ -18,7 +18,7 @@ from ...module_utils._model.errors import OptionError
 from ...module_utils._results.events import utc_now
 from . import metrics, page
 from .files import ReportFile
-from .reading import TopologyResult
+from .topology_result import TopologyResult
 
 FILES_SPEC = {
     "page": {"type": "path"},
@@ -30,7 +30,7 @@ FILES_SPEC = {
 
 
 def write_files(
-    readings: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
+    results: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any], check_mode: bool
 ) -> dict[str, Any]:
     """Write the status page and the metrics file, if the options name them.
 
@@ -40,7 +40,7 @@ def write_files(
     :raises AnsibleActionFail: a file cannot be written, or an option is invalid.
     """
     result: dict[str, Any] = {"changed": False, "files": [], "diff": []}
-    for file in _files(readings, options, variables):
+    for file in _files(results, options, variables):
         changed, diff = _write_or_fail(file, check_mode)
         result["changed"] |= changed
         result["files"].append(str(file.path))
@@ -54,15 +54,15 @@ def path_of(path: str) -> Path:
 
 
 def _files(
-    readings: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any]
+    results: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any]
 ) -> Iterator[ReportFile]:
     mode = _mode(options["mode"])
     refresh = _refresh(options["refresh"])
     if options["page"]:
-        text = page.page(readings, options["title"], utc_now(), refresh, _commands(variables))
+        text = page.page(results, options["title"], utc_now(), refresh, _commands(variables))
         yield ReportFile(path_of(options["page"]), text, mode, page.without_timestamps)
     if options["metrics"]:
-        yield ReportFile(path_of(options["metrics"]), metrics.metrics(readings), mode, metrics.without_timestamps)
+        yield ReportFile(path_of(options["metrics"]), metrics.metrics(results), mode, metrics.without_timestamps)
 
 
 def _commands(variables: Mapping[str, Any]) -> dict[str, str]:

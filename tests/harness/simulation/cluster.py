@@ -15,15 +15,15 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial
 from types import MappingProxyType
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Report
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, OutcomeCallback
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.atomic import atomic
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Outcome, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Stage
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
 
 
 class Cluster:
@@ -106,8 +106,8 @@ class SimulatedDriver(Driver):
     @property
     def rules(self) -> Rules:
         if self.cluster.transitive:
-            return Exclusive(reversible=True, leaves_itself=True)
-        return Pairwise(reversible=True)
+            return ExclusiveRules(reversible=True, leaves_itself=True)
+        return PairwiseRules(reversible=True)
 
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         names = {node.name for node in desired}
@@ -123,14 +123,14 @@ class SimulatedDriver(Driver):
     ) -> Observation:
         return await self.observe(desired, in_scope)
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         fails = stage[0].kind != PRUNE and self.failing_connects > 0
         self.failing_connects -= fails
         for action in stage:
             if not self._has_unknown_outcome:
                 await atomic(partial(self._perform_action, action, fails, report))
 
-    async def _perform_action(self, action: Action, fails: bool, report: Report) -> None:
+    async def _perform_action(self, action: Action, fails: bool, report: OutcomeCallback) -> None:
         self.started_actions.append(action)
         await asyncio.sleep(self.seconds)
         outcome = self.outcomes.pop(action.node, None) or self._change(action, fails)

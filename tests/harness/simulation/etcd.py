@@ -77,7 +77,7 @@ class SimulatedEtcd(SimulatedTable):
         self.history.append(f"{len(self.listed)} members with {'host names' if self.uses_host_names else 'addresses'}")
         monkeypatch.setattr(http.client, "HTTPConnection", lambda host, *_more, **_options: _Connection(self, host))
         monkeypatch.setattr(socket, "getaddrinfo", self._getaddrinfo)
-        monkeypatch.setattr(threads, "in_a_thread", _without_thread)
+        monkeypatch.setattr(threads, "start_daemon_thread", _without_thread)
         monkeypatch.setattr(connection, "Worker", _InlineWorker)
 
     def listed_nodes(self) -> list[Node]:
@@ -363,7 +363,7 @@ def _member_json(member_id: int, member: Member) -> dict[str, Any]:
 
 
 def _without_thread(function: Callable[[], Any]) -> Future[Any]:
-    """Replaces ``in_a_thread``, because virtual time does not wait for threads."""
+    """Replaces ``start_daemon_thread``, because virtual time does not wait for threads."""
     future: Future[Any] = Future()
     try:
         future.set_result(function())

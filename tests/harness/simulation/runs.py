@@ -21,7 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.results im
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import folder_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import topology_directory
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, TopologyState
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -61,7 +61,7 @@ class Runs:
         self.topology = topology_of(
             {"topology": "chat", "strategy": "static", "config": {"nodes": []}, **options, "policy": policy}
         )
-        self.folder = Path(folder_of(str(place / "memory"), self.topology) or "")
+        self.folder = Path(topology_directory(str(place / "memory"), self.topology) or "")
 
     def open_state(self) -> TopologyState:
         return TopologyState(self.topology, str(self.folder), backend=Backend(clock=self.clock))

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import decoded, encoded
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import decode_state, encode_state
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, open_state
 
 from .interface import RELEASED, interface_of
@@ -41,7 +41,7 @@ def test_every_released_name_is_still_documented():
 @pytest.mark.parametrize("name", ["chat", "kv"])
 def test_state_file_of_version_1_is_read_without_loss(name):
     (file,) = STATE.glob(f"{name}-*/state.json")
-    written, again = json.loads(file.read_bytes()), json.loads(encoded(decoded(file.read_bytes(), NOW), NOW))
+    written, again = json.loads(file.read_bytes()), json.loads(encode_state(decode_state(file.read_bytes(), NOW), NOW))
     assert {key: again[key] for key in written} == written
 
 

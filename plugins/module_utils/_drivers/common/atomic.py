@@ -14,7 +14,7 @@ from typing import Awaitable, Callable, Iterable, TypeVar
 
 from ..._model.outcomes import Outcome
 from ..._model.plan import Action
-from ..base import Report
+from ..base import OutcomeCallback
 
 T = TypeVar("T")
 
@@ -29,7 +29,7 @@ async def atomic(part: Callable[[], Awaitable[T]]) -> T:
         raise
 
 
-async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcome]], report: Report) -> None:
+async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcome]], report: OutcomeCallback) -> None:
     """Perform and report one action as an atomic part."""
 
     async def part() -> None:

@@ -14,7 +14,7 @@ from functools import cached_property, partial
 from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
 from ..._model.addresses import canonical, normalize_host
-from ..._model.endpoints import endpoint_in
+from ..._model.endpoints import try_parse_endpoint
 from ..._model.member_table import DEAD, RUNS, SILENT, UNSTARTED, Details, Entry, MemberTable
 from ..._model.nodes import Node
 from ..._model.observation import View
@@ -242,7 +242,7 @@ class ClusterSnapshot(Generic[R]):
         """
         if self.names[member.id] in desired or member.id in self.lost:
             return None
-        places = places_in((*member.clients, *member.peers))
+        places = hosts_and_ports_in((*member.clients, *member.peers))
         places |= {(address, port) for host, port in places for address in self.addresses.get(host, ())}
         for node, ports in sorted(self.ports.items()):
             if node in desired and places & ports.unqueried:
@@ -315,7 +315,7 @@ class ClusterSnapshot(Generic[R]):
         return ""
 
 
-def main_list(reports: Iterable[R]) -> Optional[R]:
+def authoritative_report(reports: Iterable[R]) -> Optional[R]:
     """Choose the authoritative report: within the cluster with the most voters, prefer a proven one, then the leader's.
 
     :returns: None if two clusters are equally large, or no member returned a list.
@@ -347,22 +347,22 @@ def host_of(node: Node) -> str:
 
 def hosts_in(urls: Iterable[str]) -> tuple[str, ...]:
     """Return the hosts of URLs, each once."""
-    return tuple(dict.fromkeys(one.host for one in map(endpoint_in, urls) if one))
+    return tuple(dict.fromkeys(one.host for one in map(try_parse_endpoint, urls) if one))
 
 
-def places_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
+def hosts_and_ports_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
     """Return the normalised host and the port of each URL."""
-    return frozenset((normalize_host(one.host), one.port) for one in map(endpoint_in, urls) if one and one.port)
+    return frozenset((normalize_host(one.host), one.port) for one in map(try_parse_endpoint, urls) if one and one.port)
 
 
 def ports_in(urls: Iterable[str]) -> frozenset[int]:
     """Return the ports of URLs."""
-    return frozenset(port for _host, port in places_in(urls))
+    return frozenset(port for _host, port in hosts_and_ports_in(urls))
 
 
 def _labels(names: Iterable[str]) -> set[str]:
     """Return the first label of each name that is not an IP address, such as ``kv1`` for ``kv1.example.net:2379``."""
-    endpoints = (endpoint_in(name.rpartition("@")[2]) for name in names)
+    endpoints = (try_parse_endpoint(name.rpartition("@")[2]) for name in names)
     return {one.host.lower().partition(".")[0] for one in endpoints if one and not canonical(one.host)}
 
 

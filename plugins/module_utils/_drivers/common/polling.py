@@ -17,7 +17,7 @@ UNCHANGED_TIMEOUT = 5.0
 """Seconds without a change in the views after which the wait ends."""
 
 
-async def until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL) -> bool:
+async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL) -> bool:
     """Poll a condition every ``poll`` seconds, starting now. Return False if it does not hold within ``seconds``."""
     now = asyncio.get_running_loop().time
     deadline = now() + seconds
@@ -28,7 +28,9 @@ async def until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: floa
     return True
 
 
-async def until_stable(holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL) -> None:
+async def poll_until_stable(
+    holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL
+) -> None:
     """Wait until the condition holds, then keep checking for ``lasts`` seconds or until it breaks.
 
     The caller reads the outcome from the state that ``holds`` saw last.
@@ -37,8 +39,8 @@ async def until_stable(holds: Callable[[], Awaitable[bool]], seconds: float, las
     async def broken() -> bool:
         return not await holds()
 
-    if await until(holds, seconds, poll):
-        await until(broken, lasts, poll)
+    if await poll_until(holds, seconds, poll):
+        await poll_until(broken, lasts, poll)
 
 
 async def observe_until_settled(

@@ -19,7 +19,7 @@ from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
 from ..._model.observation import Observation, View
 from ..._model.plan import Action
-from ..base import Problems, Report, report_problems
+from ..base import OutcomeCallback, Problems, report_problems
 from ..common.atomic import atomic, run_with_final_step
 from ..common.beam.forms import (
     EMPTY,
@@ -36,7 +36,7 @@ from ..common.beam.forms import (
     variable,
 )
 from ..common.beam.members import BeamMembers, watch_removal
-from ..common.polling import until
+from ..common.polling import poll_until
 from .view import IS_LOADED, KNOWN, RUNNING, TABLES_WITH_RECORDS
 
 _JOIN_TIMEOUT = 120.0
@@ -80,7 +80,7 @@ class Joiner:
     def __init__(self, members: BeamMembers) -> None:
         self._members = members
 
-    async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: Report) -> None:
+    async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Join the nodes one by one. An interruption takes effect between two joins.
 
         Each join is a series of transactions over all members, and the next node has to copy from a complete cluster.
@@ -93,7 +93,7 @@ class Joiner:
                 report_problems(dict.fromkeys(actions[number + 1 :], not_tried), report)
                 return
 
-    async def _join_and_report(self, action: Action, nodes: Mapping[str, Node], report: Report) -> bool:
+    async def _join_and_report(self, action: Action, nodes: Mapping[str, Node], report: OutcomeCallback) -> bool:
         """Join one node and report the outcome. Return False if the node may still be joining."""
         problem: Optional[str]
         has_ended = True
@@ -114,8 +114,8 @@ class Joiner:
         problem = join_problem(answer)
         if problem:
             return problem
-        await until(partial(self._both_respond, node, member), _JOIN_TIMEOUT)
-        if await until(partial(self._list_each_other, node, member), _LISTED_TIMEOUT):
+        await poll_until(partial(self._both_respond, node, member), _JOIN_TIMEOUT)
+        if await poll_until(partial(self._list_each_other, node, member), _LISTED_TIMEOUT):
             return None
         return (
             f"the join reported success, but after {_LISTED_TIMEOUT:g} s the node and {member.name} do not list "
@@ -141,7 +141,7 @@ class Leaver:
     def __init__(self, members: BeamMembers) -> None:
         self._members = members
 
-    async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: Report) -> None:
+    async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Make running nodes leave by a call on themselves, and have a member remove the nodes that are down.
 
         A node that leaves halts before it responds, so the members' lists decide, read before and after. An
@@ -199,7 +199,7 @@ class Leaver:
                     await self._members.call(observer, forget_call(node))
             return not listed
 
-        await until(all_are_forgotten, _FORGET_TIMEOUT)
+        await poll_until(all_are_forgotten, _FORGET_TIMEOUT)
 
     async def _call_leave_or_forget(self, action: Action) -> Optional[str]:
         try:

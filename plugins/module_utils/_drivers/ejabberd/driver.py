@@ -13,8 +13,8 @@ from typing import Sequence
 from ..._model.nodes import Node
 from ..._model.options import DriverOptions, Topology
 from ..._model.plan import PRUNE, Stage
-from ..._rules.links.joins_alone import JoinsAlone
-from ..base import Report
+from ..._rules.links.joins_alone import JoinsAloneRules
+from ..base import OutcomeCallback
 from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_nodes, check_source
 from ..common.beam.members import BeamMembers
 from ..common.beam.opener import ConnectionOpener
@@ -28,7 +28,7 @@ OPTIONS = DriverOptions(
 
 class EjabberdDriver(BeamDriver):
     def __init__(self, topology: Topology) -> None:
-        self._rules = JoinsAlone(
+        self._rules = JoinsAloneRules(
             reversible=False,
             leaves_itself=True,
             spreads=True,
@@ -37,7 +37,7 @@ class EjabberdDriver(BeamDriver):
         )
         super().__init__(BeamMembers(topology.driver_config, ConnectionOpener(topology), EjabberdQuery))
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:
             await Leaver(self._members).prune(stage, desired, report)
         else:

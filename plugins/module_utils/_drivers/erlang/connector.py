@@ -16,10 +16,10 @@ from ..._model.errors import UnreachableError
 from ..._model.graph import missing_inside_islands
 from ..._model.nodes import Node
 from ..._model.plan import Action
-from ..base import Problems, Report, report_problems
+from ..base import OutcomeCallback, Problems, report_problems
 from ..common.atomic import atomic, run_with_final_step
 from ..common.beam.forms import atom, block, call, eval_call, list_of, match, variable
-from ..common.polling import until
+from ..common.polling import poll_until
 from .fence import LEAVE, FencedOpener, needs_leave_call
 from .members import ErlangMembers
 from .mfa import Mfa
@@ -62,7 +62,7 @@ class ErlangConnector:
         self._pruner = pruner
         self._connect = connect
 
-    async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: Report) -> None:
+    async def connect(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Make the rejoining nodes leave one by one, then connect all nodes concurrently.
 
         An interruption takes effect between two nodes that leave. Only the nodes that have left are then connected.
@@ -134,7 +134,7 @@ class ErlangConnector:
         problem = await self._pruner.leave(name) if needs_leave_call(answer) else None
         if problem:
             return problem
-        await until(partial(self._is_dropped_by_all, name, desired, names), _LEAVE_TIMEOUT)
+        await poll_until(partial(self._is_dropped_by_all, name, desired, names), _LEAVE_TIMEOUT)
         return None
 
     async def _is_dropped_by_all(self, name: str, desired: Sequence[Node], names: frozenset[str]) -> bool:

@@ -14,10 +14,10 @@ from ..._model.nodes import Node
 from ..._model.options import CALLS, FENCE, DriverOptions, Option, Topology
 from ..._model.plan import PRUNE, Stage
 from ..._rules.base import Rules
-from ..._rules.links.exclusive import Exclusive
-from ..._rules.links.pairwise import Pairwise
-from ..._rules.links.transitive import Transitive
-from ..base import Report
+from ..._rules.links.exclusive import ExclusiveRules
+from ..._rules.links.pairwise import PairwiseRules
+from ..._rules.links.transitive import TransitiveRules
+from ..base import OutcomeCallback
 from ..common.beam.driver import BEAM_OPTIONS, BeamDriver, check_nodes, check_source
 from .connector import ErlangConnector
 from .members import ErlangMembers
@@ -66,10 +66,10 @@ class ErlangDriver(BeamDriver):
     def _rules_class(self) -> type[Rules]:
         # Members that do not connect automatically would lose their existing links in a rejoin, so link them in pairs.
         if not self._mesh.global_mesh or self._mesh.by_hand or "connect" not in self._by_link:
-            return Pairwise
-        return Exclusive if self._mesh.exclusive else Transitive
+            return PairwiseRules
+        return ExclusiveRules if self._mesh.exclusive else TransitiveRules
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:
             await self._pruner.prune(stage, desired, self.rules.leaves_itself, report)
         else:

@@ -22,10 +22,10 @@ from ..._model.errors import UnreachableError
 from ..._model.graph import missing_inside_islands
 from ..._model.nodes import Node
 from ..._model.plan import Action
-from ..base import Problems, Report, report_problems
+from ..base import OutcomeCallback, Problems, report_problems
 from ..common.atomic import atomic
 from ..common.beam.members import WATCH_SECONDS, watch_removal
-from ..common.polling import until
+from ..common.polling import poll_until
 from .fence import FencedOpener, needs_leave_call
 from .members import ErlangMembers
 from .mfa import Mfa
@@ -51,7 +51,9 @@ class ErlangPruner:
         self._members = members
         self._disconnect = disconnect
 
-    async def prune(self, actions: Sequence[Action], desired: Sequence[Node], leave: bool, report: Report) -> None:
+    async def prune(
+        self, actions: Sequence[Action], desired: Sequence[Node], leave: bool, report: OutcomeCallback
+    ) -> None:
         """Prune nodes, verify on the remaining members that they are gone, and retry for nodes that came back.
 
         Each attempt removes all nodes concurrently. An interruption takes effect between two attempts.
@@ -64,7 +66,7 @@ class ErlangPruner:
         pending = actions
         for _attempt in range(_MAX_ATTEMPTS):
             all_nodes = [*staying, *(Node(name) for name in sorted({action.node for action in pending}))]
-            if needs_sync and not await until(partial(self._is_synchronised, all_nodes), _SYNC_TIMEOUT):
+            if needs_sync and not await poll_until(partial(self._is_synchronised, all_nodes), _SYNC_TIMEOUT):
                 not_synchronised = (
                     f"`global` did not synchronise on all members within {_SYNC_TIMEOUT:g} s, so nothing was "
                     "disconnected"
@@ -76,7 +78,7 @@ class ErlangPruner:
                 return
 
     async def _attempt_prune(
-        self, actions: Sequence[Action], staying: Sequence[Node], leave: bool, report: Report
+        self, actions: Sequence[Action], staying: Sequence[Node], leave: bool, report: OutcomeCallback
     ) -> Sequence[Action]:
         """Make one attempt to prune the nodes, and return the actions to retry."""
         leaving = sorted({action.node for action in actions})
@@ -132,7 +134,7 @@ class ErlangPruner:
                 await self._members.call(name, _SUSPEND)
                 peers = await self._members.call(name, _NODES)
                 await self._members.call(name, RemoteCall("lists", "foreach", [_DISCONNECT_NODE, peers]))
-                await until(partial(self._is_alone, name), _DISCONNECT_TIMEOUT)
+                await poll_until(partial(self._is_alone, name), _DISCONNECT_TIMEOUT)
             finally:
                 await self._members.call(name, _RESUME)
         except (UnreachableError, BadRpc) as error:

@@ -12,7 +12,7 @@ from typing import Optional, Sequence, Union
 from ..._model.errors import UnreachableError
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..common.member_lists import Member
-from ..common.polling import until
+from ..common.polling import poll_until
 from ..table_driver import Retry, Step
 from .connection import NotConnected
 from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, Gateway, NoQuorum, Refused
@@ -73,7 +73,7 @@ async def promote(members: EtcdMembers, step: Step, learner: Member, seconds: fl
         return not status or not status.learner
 
     # Until the member has applied its promotion, it would count as a voter without a quorum and block the next step.
-    await until(is_voter, members.seconds, _FIRST_POLL)
+    await poll_until(is_voter, members.seconds, _FIRST_POLL)
     return Done()
 
 
@@ -88,7 +88,7 @@ async def update_peer_urls(members: EtcdMembers, step: Step, member: Member, url
     async def is_connected() -> bool:
         return await _is_connected(members, via, member) is not False
 
-    await until(is_connected, members.seconds)
+    await poll_until(is_connected, members.seconds)
     return Done()
 
 

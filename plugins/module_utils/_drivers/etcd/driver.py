@@ -19,8 +19,8 @@ from ..._model.outcomes import Failed, Outcome, Pending, Unknown
 from ..._model.plan import Stage
 from ..._model.readiness import Readiness
 from ..._model.reasons import Operation
-from ..._rules.tables.voting import Table
-from ..base import Phase, Report
+from ..._rules.tables.voting import VotingRules
+from ..base import OutcomeCallback, Phase
 from ..common.member_lists import Member, NodePorts
 from ..common.tls_config import TLS
 from ..table_driver import Retry, Step, TableDriver
@@ -78,7 +78,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
 
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
-        rules = Table(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
+        rules = VotingRules(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
         super().__init__(rules, config["timeout"], {f"{int(number, 16):x}" for number in config["lost"] or ()})
         self._etcd = EtcdMembers(topology)
         self._topology = topology.name
@@ -118,8 +118,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def classify(self, error: Exception) -> Union[Failed, Retry, Unknown]:
         return classify(error)
 
-    def place_of(self, node: Node) -> Place:
-        return self._etcd.place_of(node)
+    def connection_key(self, node: Node) -> Place:
+        return self._etcd.connection_key(node)
 
     async def ports_of(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
         """Derive the layout of the cluster, which ``annotate`` and ``apply`` use too, and from it the ports."""
@@ -141,8 +141,8 @@ class EtcdDriver(TableDriver[MemberStatus]):
             self._layout = replace(self._layout, http_port=self._http_ports[member])
         return {node.name: self._layout.ports(node, self._etcd.gateway(node).port) for node in desired}
 
-    def own_nodes(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
-        return self._etcd.own_nodes(member, desired)
+    def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> Sequence[Node]:
+        return self._etcd.listed_endpoints(member, desired)
 
     async def read_connections(self, node: Node, report: MemberStatus) -> Optional[frozenset[str]]:
         return await self._etcd.connections(self._etcd.gateway(node))
@@ -150,7 +150,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def annotate(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
         return annotated(table, snapshot, self._layout, self._nodes)
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         via = self.responding_node(str(stage[0].observer))
         held_back = await self._back_up(via, desired) if via else None
         if held_back:

@@ -13,7 +13,7 @@ from typing import Any, Callable, Mapping, Optional, Sequence
 from ..._erldist.tls_session import Tls
 from ..._io.text import one_line
 from ..._model.errors import ClusterError, UnreachableError
-from ..common.polling import until
+from ..common.polling import poll_until
 from .connection import Connection, NoAnswer
 from .replies import Status, status_in
 
@@ -158,7 +158,7 @@ class Gateway:
         async def has_voter() -> bool:
             return bool(voters)
 
-        await until(has_voter, seconds)  # the members are read concurrently
+        await poll_until(has_voter, seconds)  # the members are read concurrently
         for known in reversed(tuple(voters)):
             with contextlib.closing(known.copy()) as voter:
                 try:

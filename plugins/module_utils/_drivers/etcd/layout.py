@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.addresses import canonical, normalize_host
-from ..._model.endpoints import HTTP, HTTPS, Endpoint, endpoint_in, port_of
+from ..._model.endpoints import HTTP, HTTPS, Endpoint, port_of, try_parse_endpoint
 from ..._model.nodes import Node
-from ..common.member_lists import Member, NodePorts, host_of, hosts_in, places_in, ports_in
+from ..common.member_lists import Member, NodePorts, host_of, hosts_and_ports_in, hosts_in, ports_in
 from .ports import CLIENT_PORT, PEER_PORT, peer_addresses_of
 
 _SET_PEER_PORT = "give its peer address with a port in driver_config.peer_addresses, or set the node's peer_port"
@@ -88,7 +88,7 @@ class Layout:
 
     def move(self, node: Node, member: Member) -> Move:
         """Return the peer URLs at which a member that its peers cannot reach probably listens now."""
-        old = next(filter(None, map(endpoint_in, member.peers)), None)
+        old = next(filter(None, map(try_parse_endpoint, member.peers)), None)
         given, host = peer_addresses_of(node, self.config), self._host(node, _peers)
         if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
             return Move()
@@ -111,7 +111,7 @@ class Layout:
         if any(one.name == name for one in members):
             name = f"{name}-{member.id}"  # etcd would take two entries of one name for one member
         cluster = [f"{one.name or one.id}={url}" for one in members if one.id != member.id for url in one.peers]
-        clients = (endpoint_in(url) for one in members for url in one.clients)
+        clients = (try_parse_endpoint(url) for one in members for url in one.clients)
         usual = next(filter(None, clients), Endpoint("", CLIENT_PORT, HTTP))
         peer_host = next(iter(hosts_in(member.peers)), "")
         host = self._client_host(node, peer_host) if node else peer_host
@@ -190,8 +190,8 @@ class Layout:
 
     def _in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
         """Return the first URL whose host and port one of the members uses."""
-        used = places_in(url for member in members for url in (*member.peers, *member.clients))
-        return next((url for url in urls if places_in([url]) & used), None)
+        used = hosts_and_ports_in(url for member in members for url in (*member.peers, *member.clients))
+        return next((url for url in urls if hosts_and_ports_in([url]) & used), None)
 
 
 def host_name_of(node: Node) -> Optional[str]:
@@ -229,7 +229,7 @@ def _urls(endpoints: Iterable[Endpoint], scheme: str, port: Optional[int]) -> tu
 
 def _listen_urls(urls: Iterable[str]) -> str:
     """Return the URLs on which to listen. etcd binds only to addresses, so a host name becomes all interfaces."""
-    endpoints = [one for one in map(endpoint_in, urls) if one]
+    endpoints = [one for one in map(try_parse_endpoint, urls) if one]
     named = {one.port for one in endpoints if not canonical(one.host)}
     listen = (one._replace(host="0.0.0.0") if one.port in named else one for one in endpoints)  # noqa: S104
     return ",".join(_urls(listen, HTTP, None))

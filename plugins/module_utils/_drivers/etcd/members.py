@@ -10,7 +10,7 @@ import contextlib
 from dataclasses import replace
 from typing import NamedTuple, Optional, Sequence
 
-from ..._model.addresses import canonical, usable
+from ..._model.addresses import canonical, usable_addresses
 from ..._model.endpoints import HTTPS
 from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
@@ -56,7 +56,7 @@ class EtcdMembers:
         self._gateways: dict[tuple[Place, int], Gateway] = {}
         self._hinted_ports: dict[Place, int] = {}
 
-    def place_of(self, node: Node) -> Place:
+    def connection_key(self, node: Node) -> Place:
         port = client_port_of(node, self._config)
         has_hint = node.port_is_hint and node.port != port and not self._config["client_port"]
         is_https = node.scheme == HTTPS or bool(self._access.tls)
@@ -65,10 +65,10 @@ class EtcdMembers:
 
     def gateway(self, node: Node) -> Gateway:
         """Return the gateway at which a node responded last, or else the gateway that is tried first."""
-        place = self.place_of(node)
+        place = self.connection_key(node)
         return self._gateway(place, self._hinted_ports.get(place, place.port))
 
-    def own_nodes(self, member: Member, desired: Sequence[Node]) -> list[Node]:
+    def listed_endpoints(self, member: Member, desired: Sequence[Node]) -> list[Node]:
         """Return where a member may respond: on its peer host, and on the hosts of its client URLs.
 
         A client URL may point to a proxy, and the peer host may be on a network that serves no clients.
@@ -88,7 +88,7 @@ class EtcdMembers:
 
         :raises UnreachableError: the node returned no status.
         """
-        place = self.place_of(node)
+        place = self.connection_key(node)
         self._hinted_ports.pop(place, None)
         try:
             return await self._status_with_retry(self._gateway(place, place.port))
@@ -195,4 +195,6 @@ def _is_sampled(status: Status, members: Sequence[Member]) -> bool:
 
 
 def _is_local(host: str) -> bool:
-    return host in ("localhost", "::1") or bool(canonical(host) and (host.startswith("127.") or not usable([host])))
+    return host in ("localhost", "::1") or bool(
+        canonical(host) and (host.startswith("127.") or not usable_addresses([host]))
+    )

@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from typing import Any, Mapping, Sequence
 
-from ..._model.addresses import canonical, normalize_host, usable
+from ..._model.addresses import canonical, normalize_host, usable_addresses
 from ..._model.endpoints import HTTP, Endpoint, parse_endpoint
 from ..._model.errors import OptionError
 from ..._model.names import why_not_a_host
@@ -83,6 +83,6 @@ def _peer_endpoints(option: str, given: Any) -> list[Endpoint]:
     if not endpoints:
         raise OptionError(option, f"is empty: {_PEER_FORMS}")
     for host, _port, _scheme in endpoints:
-        if "%" in host or why_not_a_host(host) or (canonical(host) and not usable([host])):
+        if "%" in host or why_not_a_host(host) or (canonical(host) and not usable_addresses([host])):
             raise OptionError(option, f"has no host that other members can connect to: {_PEER_FORMS}")
     return endpoints

@@ -14,11 +14,11 @@ from typing import Collection, Mapping, Optional, Sequence
 from ..._model.nodes import Node
 from ..._model.observation import View
 from ..._model.plan import PRUNE, Action
-from ..base import Report, report_problems
+from ..base import OutcomeCallback, report_problems
 from ..common.atomic import run_with_final_step
-from ..common.polling import until, until_stable
+from ..common.polling import poll_until, poll_until_stable
 from .commands import Template
-from .members import POLL, ExecMembers
+from .members import POLL_INTERVAL, ExecMembers
 
 _CONNECT_TIMEOUT = 5.0
 """Seconds within which an observer has to list the node that it connected."""
@@ -38,7 +38,7 @@ class ExecConnector:
         self._members = members
         self._connect = connect
 
-    async def connect(self, actions: Sequence[Action], report: Report) -> None:
+    async def connect(self, actions: Sequence[Action], report: OutcomeCallback) -> None:
         """Connect the nodes that respond, then the others, and verify the links in the observers' views.
 
         The order matters because a Serf agent joins one node at a time, so a join that hangs delays all later joins.
@@ -84,7 +84,7 @@ class ExecPruner:
         self._spreads = spreads
         self._only_dead = only_dead
 
-    async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: Report) -> None:
+    async def prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
         """Run the command for one observer of each node, then for the observers that still list the node.
 
         The views of the remaining members decide whether a prune worked, whatever the commands report.
@@ -111,7 +111,7 @@ class ExecPruner:
         blockers = {action: _ALIVE if action.node in alive else reason for action in actions}
         return {action: blocker for action, blocker in blockers.items() if blocker}
 
-    async def _prune(self, actions: Sequence[Action], desired: Sequence[Node], report: Report) -> None:
+    async def _prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:
         problems: dict[Action, Optional[str]] = {}
         started: Collection[Action] = problems
 
@@ -150,7 +150,7 @@ class ExecPruner:
             views = await self._members.views(observers)
             return not any(view.peers & gone for view in views.values())
 
-        await until_stable(all_are_out, _REMOVAL_TIMEOUT, _WATCH_SECONDS, POLL)
+        await poll_until_stable(all_are_out, _REMOVAL_TIMEOUT, _WATCH_SECONDS, POLL_INTERVAL)
         return views
 
 
@@ -170,7 +170,7 @@ async def _await_effect(
         left = [action for action in left if not _shows_effect(views.get(str(action.observer)), action)]
         return not left
 
-    await until(all_are_shown, seconds, POLL)
+    await poll_until(all_are_shown, seconds, POLL_INTERVAL)
     return left, views
 
 

@@ -11,13 +11,13 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import CALLS, DriverOptions, Option, Topology, count, seconds
 from ..._model.plan import PRUNE, Stage
-from ..._rules.links.pairwise import Pairwise
-from ..._rules.links.transitive import Transitive
-from ..base import Driver, Phase, Report
+from ..._rules.links.pairwise import PairwiseRules
+from ..._rules.links.transitive import TransitiveRules
+from ..base import Driver, OutcomeCallback, Phase
 from ..common.polling import observe_until_settled
 from .changes import ExecConnector, ExecPruner
 from .commands import OBSERVER_AND_NODE, parse_template
-from .members import COMMAND, OUTPUT, POLL, ExecMembers
+from .members import COMMAND, OUTPUT, POLL_INTERVAL, ExecMembers
 
 OPTIONS = DriverOptions(
     {
@@ -50,7 +50,7 @@ class ExecDriver(Driver):
         )
         config = topology.driver_config
         # Commands do not show how members link each other, so the topology declares it.
-        kind = Transitive if config["transitive"] else Pairwise
+        kind = TransitiveRules if config["transitive"] else PairwiseRules
         self._rules = kind(reversible=config["reversible"])
         self._connector = ExecConnector(self._members, connect)
         may_be_alive = config["reversible"] if topology.policy.prune_live is None else topology.policy.prune_live
@@ -66,10 +66,10 @@ class ExecDriver(Driver):
         return await observe_until_settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
             lambda seen: done(seen) and not self._members.has_lost(seen),
-            POLL,
+            POLL_INTERVAL,
         )
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         if stage[0].kind == PRUNE:
             await self._pruner.prune(stage, desired, report)
         else:

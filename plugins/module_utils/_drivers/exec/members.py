@@ -26,7 +26,7 @@ from .output import ListedNames, parser_for
 
 COMMAND, OUTPUT = "command", "output"
 """The phases in which reading a member can fail before its names are compared."""
-POLL = 0.25
+POLL_INTERVAL = 0.25
 """Seconds between two polls of the members. Each poll runs one command for each member."""
 
 T = TypeVar("T")

@@ -30,11 +30,11 @@ class ListedNames:
 
 _PATHS = ("path", "down_path", "unsettled_path")
 
-Reader = Callable[[bytes], ListedNames]
+OutputParser = Callable[[bytes], ListedNames]
 """A parser for the output of ``list_nodes``. It raises UnreachableError if the output is invalid."""
 
 
-def parser_for(driver_config: Mapping[str, Any]) -> Reader:
+def parser_for(driver_config: Mapping[str, Any]) -> OutputParser:
     """Return the parser for the output of ``list_nodes`` that the options describe.
 
     :raises OptionError: the options conflict, or a JMESPath expression is invalid.

@@ -13,7 +13,7 @@ from ..._model.nodes import Node
 from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
 from ..._model.plan import PRUNE, Action
 from ..common.beam.members import BeamMembers
-from ..common.polling import until
+from ..common.polling import poll_until
 from .cluster_queries import at_risk_call, at_risk_in, replica_status_call, replica_status_in
 from .joining import forget_emptied_call, join_call, join_problem
 from .leaving import forget_call, forget_problem, lost_problem
@@ -63,7 +63,7 @@ class Changes:
         if problem:
             return problem
         await self._members.call(member.observer, add_replicas_call(node, members, self._grow), _CHANGE)
-        if await until(partial(self._has_replicas, node, member.observer), _REPLICAS):
+        if await poll_until(partial(self._has_replicas, node, member.observer), _REPLICAS):
             return Done()
         return Pending("some queues or streams have no copy on it yet", "copies are made", is_change=joins)
 

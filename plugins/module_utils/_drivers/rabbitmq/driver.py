@@ -17,7 +17,7 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
-from ..._rules.tables.holds_data import HoldsData
+from ..._rules.tables.holds_data import DataTableRules
 from ..base import NOT_QUERIED, max_undesired_queries
 from ..common.beam.driver import BEAM_OPTIONS, check_nodes, check_source
 from ..common.beam.members import BeamMembers
@@ -53,7 +53,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
 
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
-        rules = HoldsData(
+        rules = DataTableRules(
             reversible=False,
             min_tolerance=policy.min_tolerance,
             drain=policy.drain,
@@ -66,7 +66,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
         )
         self.phases = self._beam.phases
         self._observer = ClusterObserver(self._beam, topology)
-        self._changes = Changes(self._beam, config["grow"], rules.may_go)
+        self._changes = Changes(self._beam, config["grow"], rules.accepts_loss_of)
 
     async def read_member(self, node: Node) -> RabbitReport:
         view = cast(RabbitView, await self._beam.read(node))
@@ -79,7 +79,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
     def classify(self, error: Exception) -> Union[Failed, Unknown]:
         return Failed(error.reason) if isinstance(error, BadRpc) else Unknown(str(error))
 
-    def place_of(self, node: Node) -> str:
+    def connection_key(self, node: Node) -> str:
         return node.name
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
@@ -99,7 +99,7 @@ class RabbitDriver(TableDriver[RabbitReport]):
         views = {name: report.view for name, report in reports.items()}
         observation = await self._observer.complete(Observation(views, unreachable), desired)
         entries = observation.member_table.entries if observation.member_table else ()
-        self.remember(
+        self.store_reports(
             [Member(entry.id, entry.name) for entry in entries],
             {node.name: (node, reports[node.name]) for node in (*desired, *undesired) if node.name in reports},
         )

@@ -13,14 +13,14 @@ from typing import Iterator, Mapping, Optional, Sequence
 from ..._model.graph import missing_links, vertex_cover
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
-from ..._model.policy import REJOIN_WINDOW, minutes
+from ..._model.policy import REJOIN_WINDOW, format_minutes
 from ..._model.reasons import Reason
-from ..base import Obstacle, busy_message, refused
-from .transitive import MeshIsland, Transitive, merges
+from ..base import Obstacle, busy_message, refuse_connect
+from .transitive import MeshIsland, TransitiveRules, merge_islands
 
 
-class Exclusive(Transitive):
-    def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
+class ExclusiveRules(TransitiveRules):
+    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return None: an unsynchronised link counts as missing, and the member that lacks it rejoins."""
         return None
 
@@ -33,12 +33,12 @@ class Exclusive(Transitive):
     def _inside_and_between(
         self, found: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
-        yield from merges(found, hub)
+        yield from merge_islands(found, hub)
         for island in found:
             obstacle = _why_no_rejoin(island, views)
             for node in island.rejoining:
                 if obstacle:
-                    yield refused(node, Reason.UNSTEADY, obstacle)
+                    yield refuse_connect(node, Reason.UNSTEADY, obstacle)
                 else:
                     detail = (
                         "the node lacks links, and this mesh cannot add a single link, so the node leaves and rejoins"
@@ -47,7 +47,7 @@ class Exclusive(Transitive):
 
     def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
         if lacking:
-            yield refused(
+            yield refuse_connect(
                 node,
                 Reason.UNSTEADY,
                 f"the node is not linked to {', '.join(lacking)}, and is unreachable, so it cannot be made to "
@@ -66,8 +66,8 @@ def _why_no_rejoin(island: MeshIsland, views: Mapping[str, View]) -> Optional[st
     recently_rejoined = [name for name in island.lacking if views[name].rejoined]
     if recently_rejoined:
         return (
-            f"{min(recently_rejoined)} left and rejoined within the last {minutes(REJOIN_WINDOW)}, and links are "
-            "missing again, so some members probably reject each other. Check that cookies or keys match on all "
+            f"{min(recently_rejoined)} left and rejoined within the last {format_minutes(REJOIN_WINDOW)}, and links "
+            "are missing again, so some members probably reject each other. Check that cookies or keys match on all "
             "members. The next attempt follows when that period is over"
         )
     return None

@@ -18,7 +18,7 @@ from ..._model.nodes import TERMINATING, Discovery
 from ..._model.observation import DISAGREEMENT_TEXT, Observation
 from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Reason
-from ..base import Obstacle, Rules, last_replica_obstacle, refused
+from ..base import Obstacle, Rules, last_replica_obstacle, refuse_connect
 
 Part = Sequence[str]
 
@@ -27,7 +27,7 @@ _UNREACHABLE = "the node is unreachable, so it cannot join. This clears when it 
 
 
 @dataclass(frozen=True)
-class JoinsAlone(Rules):
+class JoinsAloneRules(Rules):
     """Rules under which each connect adds exactly one node to the observer's island.
 
     ``accept_loss``: the value of ``policy.accept_loss``.
@@ -47,7 +47,7 @@ class JoinsAlone(Rules):
             Reason.PARTITIONED, f"no member is removed while {observation.disagreement}. Resolve the partition first"
         )
 
-    def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if the member holds the last replica of some data. A member list is never half updated."""
         return self._data_loss(name, frozenset(), observation)
 
@@ -103,13 +103,13 @@ class _JoinPlanner:
             is_elsewhere = self._parted.keys().isdisjoint(part)
             for node in filter(self._may_join, part):
                 if node in self._parted:
-                    yield refused(
+                    yield refuse_connect(
                         node,
                         Reason.PARTITIONED,
                         f"this node and {self._parted[node]} {DISAGREEMENT_TEXT}{_PARTITION_ADVICE}",
                     )
                 elif is_elsewhere:
-                    yield refused(
+                    yield refuse_connect(
                         node,
                         Reason.PARTITIONED,
                         f"no node joins while {self._disagreement}. Resolve the partition first",
@@ -132,7 +132,7 @@ class _JoinPlanner:
     def _refuse_missing_links(self, main: Part) -> Iterator[Action]:
         missing = missing_links(self._views, [node for node in main if self._may_join(node)])
         for node in vertex_cover(missing):
-            yield refused(
+            yield refuse_connect(
                 node,
                 Reason.UNSTEADY,
                 f"the link between this node and {min(missing[node])} is not listed by both ends. This clears when "
@@ -145,7 +145,7 @@ class _JoinPlanner:
         for node in self._empty_nodes:
             if node not in main and self._may_join(node):
                 if obstacle:
-                    yield refused(node, *obstacle)
+                    yield refuse_connect(node, *obstacle)
                 else:
                     yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list it as running")
 
@@ -178,13 +178,13 @@ class _JoinPlanner:
         """Return the refusal for a node that has data or belongs to another cluster."""
         view = self._views[node]
         if not view.peers:
-            return refused(
+            return refuse_connect(
                 node,
                 Reason.DATA,
                 f"joining would delete the node's data ({_first_names(view.holds)}). Export the data first, "
                 "then restart the node with an empty database",
             )
-        return refused(
+        return refuse_connect(
             node,
             Reason.SPLIT,
             f"the node is in another cluster with {_first_names(view.peers)}, and clusters are never merged. Move "
@@ -194,7 +194,7 @@ class _JoinPlanner:
     def _refuse_tie(self, node: str) -> Action:
         largest = [part for part in self._clusters if len(part) == len(self._clusters[0])]
         tied = " and ".join(part[0] for part in largest)
-        return refused(
+        return refuse_connect(
             node,
             Reason.SPLIT,
             f"the clusters of {tied} have the same size, so it is unclear which one to join. List only one of "
@@ -206,9 +206,9 @@ class _JoinPlanner:
         for node in sorted(self._wanted - self._views.keys()):
             lacking = [name for name in main or () if name in self._views and node not in self._views[name].peers]
             if lacking:
-                yield refused(node, Reason.NO_ANSWER, f"{lacking[0]} does not list the node, and {_UNREACHABLE}")
+                yield refuse_connect(node, Reason.NO_ANSWER, f"{lacking[0]} does not list the node, and {_UNREACHABLE}")
             elif not main:
-                yield refused(node, Reason.NO_ANSWER, _UNREACHABLE)
+                yield refuse_connect(node, Reason.NO_ANSWER, _UNREACHABLE)
 
 
 def _first_names(names: frozenset[str]) -> str:

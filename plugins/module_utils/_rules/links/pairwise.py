@@ -13,23 +13,23 @@ from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
-from ..base import Rules, refused
+from ..base import Rules, refuse_connect
 
 NO_MEMBER_REACHABLE = "no reachable member is available to connect the node. This clears when a member responds"
 
 _NODE = Action._fields.index("node")
 
 
-class Pairwise(Rules):
+class PairwiseRules(Rules):
     def additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
         yield from self._refused_as_unsteady(wanted, observation)
         answering = sorted(wanted & frozenset(observation.views))
-        yield from pairs(answering, observation.views)
+        yield from connect_pairs(answering, observation.views)
         for node in sorted(wanted - frozenset(observation.views)):
             if not answering:
-                yield refused(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
+                yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
             observers = [name for name in answering if node not in observation.views[name].linked]
             yield from connect_unreachable(node, observers, observation)
 
@@ -38,7 +38,7 @@ class Pairwise(Rules):
         return views
 
 
-def pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Action]:
+def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterator[Action]:
     """Yield one connect for each missing link, from an end that lacks it, spreading the calls evenly over the nodes."""
     all_nodes = frozenset(answering)
     for row, name in enumerate(answering):
@@ -59,7 +59,7 @@ def connect_unreachable(node: str, observers: Sequence[str], observation: Observ
     """
     why = observation.unreachable.get(node)
     if why and why.silent and observers:
-        yield refused(node, Reason.NO_ANSWER, why.reason)
+        yield refuse_connect(node, Reason.NO_ANSWER, why.reason)
         return
     for observer in observers:
         yield _missing(node, observer, observation.views[observer])

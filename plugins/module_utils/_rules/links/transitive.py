@@ -12,11 +12,11 @@ from ..._model.nodes import Discovery
 from ..._model.observation import Observation, View
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Reason
-from ..base import Rules, refused
-from .pairwise import NO_MEMBER_REACHABLE, connect_unreachable, pairs
+from ..base import Rules, refuse_connect
+from .pairwise import NO_MEMBER_REACHABLE, connect_pairs, connect_unreachable
 
 
-class Transitive(Rules):
+class TransitiveRules(Rules):
     def additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
@@ -29,7 +29,7 @@ class Transitive(Rules):
         yield from self._refused_as_unsteady(wanted, observation)
         yield from self._inside_and_between(found, hub, views)
         if hidden:
-            single_links = pairs(answering, views)
+            single_links = connect_pairs(answering, views)
             yield from (action for action in single_links if action.node in hidden or action.observer in hidden)
         for node in sorted(wanted - frozenset(views)):
             yield from self._connect_unreachable(node, hub, answering, observation)
@@ -48,8 +48,8 @@ class Transitive(Rules):
         self, found: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
         for island in found:
-            yield from pairs(island.names, views)
-        yield from merges(found, hub)
+            yield from connect_pairs(island.names, views)
+        yield from merge_islands(found, hub)
 
     def _connect_unreachable(
         self, node: str, hub: Optional[str], answering: Sequence[str], observation: Observation
@@ -60,7 +60,7 @@ class Transitive(Rules):
             return
         yield from connect_unreachable(node, [hub] if hub else [], observation)
         if not hub:
-            yield refused(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
+            yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
 
     def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
         yield from connect_unreachable(node, lacking, observation)
@@ -79,6 +79,6 @@ class MeshIsland(NamedTuple):
     rejoining: Sequence[str] = ()
 
 
-def merges(found: Sequence[MeshIsland], hub: Optional[str]) -> Iterator[Action]:
+def merge_islands(found: Sequence[MeshIsland], hub: Optional[str]) -> Iterator[Action]:
     for island in found[1:]:
         yield Action(CONNECT, island.sound[0], Reason.ISLAND, hub, detail=f"{hub} is in another island")

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The members keep one table of all of them, and hold data of which others may have no copy.
 
-A node joins by itself, and loses what it had: so only one that has nothing does, as :class:`JoinsAlone` has it. A
-member leaves as :class:`Table` has it, and only if nothing is lost with it that nobody else has.
+A node joins by itself, and loses what it had: so only one that has nothing does, as :class:`JoinsAloneRules` has it. A
+member leaves as :class:`VotingRules` has it, and only if nothing is lost with it that nobody else has.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
-from ..base import Obstacle, last_replica_obstacle, may_be_lost, refused
-from ..links.joins_alone import JoinsAlone
-from .voting import Table, asked
+from ..base import Obstacle, is_loss_accepted, last_replica_obstacle, refuse_connect
+from ..links.joins_alone import JoinsAloneRules
+from .voting import VotingRules, member_to_call
 
-_JOINS = JoinsAlone(reversible=False)
+_JOINS = JoinsAloneRules(reversible=False)
 
 
 @dataclass(frozen=True)
-class HoldsData(Table):
+class DataTableRules(VotingRules):
     """
     accept_loss: the option of the policy.
     replicated: what members hold replicas of, for messages.
@@ -45,7 +45,7 @@ class HoldsData(Table):
                     or self._is_last(action.node, observation)
                     or _obstacle(action.node, discovery, observation)
                 )
-            yield refused(action.node, *obstacle) if obstacle else action
+            yield refuse_connect(action.node, *obstacle) if obstacle else action
         yield from self._copies(observation, wanted)
 
     def _copies(self, observation: Observation, wanted: frozenset[str]) -> Iterator[Action]:
@@ -55,26 +55,26 @@ class HoldsData(Table):
         for name in sorted(table.needs_replicas & wanted) if table else ():
             obstacle = self.removal_blocker(observation)
             if obstacle:
-                yield refused(name, *obstacle)
+                yield refuse_connect(name, *obstacle)
             else:
-                yield Action(CONNECT, name, Reason.MISSING, asked(table, name), detail=detail)
+                yield Action(CONNECT, name, Reason.MISSING, member_to_call(table, name), detail=detail)
 
     def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb != CONNECT:
             return Operation.FORGET
         return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
 
-    def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        return self._is_last(name, observation) or super().is_unsteady(name, observation)
+    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+        return self._is_last(name, observation) or super().member_obstacle(name, observation)
 
     def _is_last(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Why the cluster would lose something with this member."""
         entry = observation.member_table.by_name.get(name) if observation.member_table else None
         return last_replica_obstacle(entry.sole_replicas, self.accept_loss) if entry else None
 
-    def may_go(self, copy: str) -> bool:
+    def accepts_loss_of(self, copy: str) -> bool:
         """Whether the policy accepts the loss of something that only one member has."""
-        return may_be_lost(copy, self.accept_loss)
+        return is_loss_accepted(copy, self.accept_loss)
 
     def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         if action.observer not in observation.views:

@@ -18,14 +18,14 @@ from ..._model.nodes import Discovery
 from ..._model.observation import Observation
 from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action, Stage
 from ..._model.reasons import Operation, Reason
-from ..base import Obstacle, Rules, refused
+from ..base import Obstacle, Rules, refuse_connect
 
 _NO_REQUEST_IN_FLIGHT = frozenset({RUNS, DEAD})
 """The states in which a member cannot still forward an earlier request to the leader."""
 
 
 @dataclass(frozen=True)
-class Table(Rules):
+class VotingRules(Rules):
     """The rules of a voting cluster. ``min_tolerance`` and ``drain`` are the policy options of these names."""
 
     guarded: ClassVar[bool] = True
@@ -59,21 +59,21 @@ class Table(Rules):
             if unreachable and (unreachable.answers_as or unreachable.is_down):
                 continue  # it is a member under another name, or no member could reach it
             if table and node in table.foreign_nodes:
-                yield refused(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
+                yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
             elif table and node in table.barred:
-                yield refused(node, *table.barred[node])
+                yield refuse_connect(node, *table.barred[node])
             elif entry and entry.state == UNSTARTED:
-                yield refused(node, Reason.AWAITING_START, entry.start_instructions)
+                yield refuse_connect(node, Reason.AWAITING_START, entry.start_instructions)
             elif entry and (entry.voter or entry.state != RUNS or entry.peer_problem):
                 continue
             elif obstacle:
-                yield refused(node, *obstacle)
+                yield refuse_connect(node, *obstacle)
             elif not entry and learner:
-                yield refused(node, Reason.CHANGING, _waits_for_learner(learner))
+                yield refuse_connect(node, Reason.CHANGING, _waits_for_learner(learner))
             else:
                 learner = node
                 why = "it is a learner" if entry else "it is not a member"
-                yield Action(CONNECT, node, Reason.MISSING, asked(table, node), detail=why)
+                yield Action(CONNECT, node, Reason.MISSING, member_to_call(table, node), detail=why)
 
     def _peer_url_actions(
         self, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
@@ -85,12 +85,12 @@ class Table(Rules):
             if not entry.peer_problem or entry.name not in staying:
                 continue
             if not entry.new_peers or entry.name not in wanted:
-                yield refused(entry.name, Reason.PEER_URL, entry.peer_problem)
+                yield refuse_connect(entry.name, Reason.PEER_URL, entry.peer_problem)
             elif obstacle:
-                yield refused(entry.name, *obstacle)
+                yield refuse_connect(entry.name, *obstacle)
             else:
                 detail = f"its peer URL becomes {','.join(entry.new_peers)}"
-                yield Action(CONNECT, entry.name, Reason.PEER_URL, asked(table, entry.name), detail=detail)
+                yield Action(CONNECT, entry.name, Reason.PEER_URL, member_to_call(table, entry.name), detail=detail)
 
     def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
@@ -115,7 +115,7 @@ class Table(Rules):
                 return Obstacle(Reason.CHANGING, _waits_for_voter(entry))
         return obstacle
 
-    def is_unsteady(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return why this member may not be removed now: it may be a listed node, or may be running."""
         entry = _entry(name, observation)
         if not entry:
@@ -141,7 +141,7 @@ class Table(Rules):
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
-            yield Action(PRUNE, name, Reason.NOT_DESIRED, asked(table, name), detail=detail)
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, member_to_call(table, name), detail=detail)
 
     def _live_removal_obstacle(self, entry: Entry, going: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
         """Return why a running member is not removed now."""
@@ -206,7 +206,7 @@ class Table(Rules):
         # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:
             return Obstacle(Reason.PRUNE_LIVE, "it is responding again")
-        return self.removal_blocker(observation) or self.is_unsteady(action.node, observation)
+        return self.removal_blocker(observation) or self.member_obstacle(action.node, observation)
 
 
 def _entry(name: str, observation: Observation) -> Optional[Entry]:
@@ -234,7 +234,7 @@ def _with_remedy(detail: str, entry: Entry) -> str:
     return f"{detail}. {entry.to_remove}" if entry.to_remove else detail
 
 
-def asked(table: Optional[MemberTable], node: str) -> Optional[str]:
+def member_to_call(table: Optional[MemberTable], node: str) -> Optional[str]:
     """Return the member on which a change of ``node`` is requested: the leader, or else another running voter."""
     if not table:
         return None

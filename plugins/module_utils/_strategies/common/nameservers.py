@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping, Sequence
 
-from ..._model.endpoints import Endpoint, endpoint_in
+from ..._model.endpoints import Endpoint, try_parse_endpoint
 from ..._model.errors import DiscoveryError, MissingLibraryError, OptionError
 
 if TYPE_CHECKING:
@@ -107,7 +107,7 @@ def _read_resolv_conf(*keywords: str) -> list[list[str]]:
 
 
 def _parse_nameserver(option: str, entry: str, default_port: int) -> Nameserver:
-    address, given, scheme = endpoint_in(entry) or Endpoint("")
+    address, given, scheme = try_parse_endpoint(entry) or Endpoint("")
     port = 0 if scheme else given or default_port
     try:
         # Before Python 3.9, ipaddress rejects the zone of a link-local address.

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Mapping, NamedTuple, Optional, Sequence, Union
 
-from ..._io.threads import in_a_thread
+from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
 from ..._model.nodes import Discovery, Node, SourceAnswer
 from ..._model.options import Option, port, seconds
@@ -97,7 +97,7 @@ class Failure(NamedTuple):
     error: NameserverError
 
 
-class Received(NamedTuple):
+class ReceivedAnswer(NamedTuple):
     """A DNS answer with its server and arrival time (``time.monotonic``).
 
     For ``from_source``, see :class:`SourceAnswer`.
@@ -116,7 +116,7 @@ class QueryResult:
     answers: Mapping[str, RecordsAnswer]
     reasons: tuple[str, ...]
     name: str = ""
-    received: Mapping[str, Received] = field(default_factory=dict)
+    received: Mapping[str, ReceivedAnswer] = field(default_factory=dict)
     deadline: float = 0.0
 
     def discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
@@ -199,16 +199,18 @@ def query_records(
     servers = nameservers_of(config, attempt)
     deadline = time.monotonic() + config["timeout"]
     types = list(dict.fromkeys(types))
-    futures = [in_a_thread(partial(_query_servers, servers, name, rdtype, deadline, config["tcp"])) for rdtype in types]
+    futures = [
+        start_daemon_thread(partial(_query_servers, servers, name, rdtype, deadline, config["tcp"])) for rdtype in types
+    ]
     results = [future.result() for future in futures]
-    received = {rdtype: result for rdtype, result in zip(types, results) if isinstance(result, Received)}
+    received = {rdtype: result for rdtype, result in zip(types, results) if isinstance(result, ReceivedAnswer)}
     text = name.to_text(omit_final_dot=True)
     return QueryResult(
         {rdtype: found.answer for rdtype, found in received.items()},
         tuple(
             f"DNS query {text} {rdtype}: {'; '.join(_describe(rdtype, failure, received) for failure in result)}"
             for rdtype, result in zip(types, results)
-            if not isinstance(result, Received)
+            if not isinstance(result, ReceivedAnswer)
         ),
         text,
         received,
@@ -216,7 +218,7 @@ def query_records(
     )
 
 
-def _describe(rdtype: str, failure: Failure, received: Mapping[str, Received]) -> str:
+def _describe(rdtype: str, failure: Failure, received: Mapping[str, ReceivedAnswer]) -> str:
     """Describe a nameserver's failure, with advice if it returned NXDOMAIN for only one type (violating RFC 8020)."""
     other = next((one for one, found in received.items() if found.answer.records), None)
     if not isinstance(failure.error, NoSuchName) or other is None:
@@ -230,7 +232,7 @@ def _describe(rdtype: str, failure: Failure, received: Mapping[str, Received]) -
 
 def _query_servers(
     servers: Sequence[Nameserver], name: Name, rdtype: str, deadline: float, tcp: bool
-) -> Union[Received, Sequence[Failure]]:
+) -> Union[ReceivedAnswer, Sequence[Failure]]:
     """Try the nameservers in order, each with an equal share of the time; return the first answer or all failures."""
     failures = []
     for index, server in enumerate(servers):
@@ -243,7 +245,7 @@ def _query_servers(
     return failures
 
 
-def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> Received:
+def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: bool) -> ReceivedAnswer:
     import dns.name
 
     ttls = []
@@ -252,7 +254,7 @@ def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float
         found = interpret(response)
         ttls.append(found.ttl or 0)
         if isinstance(found, RecordsAnswer):
-            return Received(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_authoritative(response))
+            return ReceivedAnswer(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_authoritative(response))
         name = dns.name.from_text(found.target)
     raise NameserverError(_ALIAS_LOOP)
 

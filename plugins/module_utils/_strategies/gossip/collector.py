@@ -14,7 +14,7 @@ from typing import Optional
 
 from ..._model.errors import DiscoveryError
 from ..._model.nodes import Discovery, Node
-from .packet import NodeOf, UnreadableError
+from .packet import PacketParser, UnreadableError
 
 MAX_PACKETS_PER_SECOND = 1000
 """The rate limit per source address and port. A libcluster node sends a packet every 2.5 seconds on average."""
@@ -58,7 +58,7 @@ class _IgnoredPackets:
 class HeartbeatCollector:
     """Builds a discovery from gossip packets. ``node_of`` extracts the sending node's name from a packet."""
 
-    def __init__(self, node_of: NodeOf) -> None:
+    def __init__(self, node_of: PacketParser) -> None:
         self._node_of = node_of
         self._senders_by_name: dict[str, set[str]] = {}
         self._names_by_sender: dict[str, int] = {}

@@ -96,7 +96,7 @@ def open_socket(channel: Channel) -> socket.socket:
     return sock
 
 
-def dropped(sock: socket.socket) -> int:
+def dropped_packets(sock: socket.socket) -> int:
     """Return how many packets the kernel dropped on this socket because its buffer was full; 0 if unknown."""
     if not _is_linux():
         return 0

@@ -25,10 +25,12 @@ MAX_BYTES = 2048
 
 WRONG_SECRET = "decryption failed; check config.secret, unless the packets come from another cluster"  # noqa: S105
 ENCRYPTED = "apparently encrypted, but config.secret is not set; set it to the nodes' secret"
-PLAIN = "unencrypted heartbeats are ignored while config.secret is set; set the secret on the nodes, or unset it here"
-NAMELESS = "sent by an Erlang VM without a node name; start it with -name or -sname"
-NO_NAME = "heartbeats without a valid node name"
-FOREIGN = "not heartbeats; check config.port and config.multicast_addr, unless other programs also use them"
+UNENCRYPTED = (
+    "unencrypted heartbeats are ignored while config.secret is set; set the secret on the nodes, or unset it here"
+)
+UNNAMED_SENDER = "sent by an Erlang VM without a node name; start it with -name or -sname"
+INVALID_NAME = "heartbeats without a valid node name"
+NOT_A_HEARTBEAT = "not heartbeats; check config.port and config.multicast_addr, unless other programs also use them"
 
 _HEARTBEAT_PREFIX = b"heartbeat::"
 _UNNAMED_NODE = "nonode@nohost"
@@ -45,11 +47,11 @@ class UnreadableError(Exception):
         self.reason = reason
 
 
-NodeOf = Callable[[bytes], str]
+PacketParser = Callable[[bytes], str]
 Decrypt = Callable[[bytes, bytes], Optional[bytes]]
 
 
-def reader(secret: Optional[str]) -> NodeOf:
+def packet_parser(secret: Optional[str]) -> PacketParser:
     """Return a function that extracts the node name from a packet, or raises UnreadableError.
 
     :raises OptionError: ``secret`` cannot be written as UTF-8.
@@ -74,15 +76,15 @@ def node_of_plain(packet: bytes) -> str:
     """Return the node name in an unencrypted heartbeat; raise UnreadableError for any other packet."""
     if packet.startswith(_HEARTBEAT_PREFIX) and len(packet) <= MAX_BYTES:
         return _node_of(packet)
-    raise UnreadableError(ENCRYPTED if _may_be_encrypted(packet) else FOREIGN)
+    raise UnreadableError(ENCRYPTED if _may_be_encrypted(packet) else NOT_A_HEARTBEAT)
 
 
 def node_of_encrypted(packet: bytes, decrypt: Decrypt) -> str:
     """Return the node name in an encrypted heartbeat; raise UnreadableError for any other packet."""
     if packet.startswith(_HEARTBEAT_PREFIX):
-        raise UnreadableError(PLAIN)
+        raise UnreadableError(UNENCRYPTED)
     if not _may_be_encrypted(packet):
-        raise UnreadableError(FOREIGN)
+        raise UnreadableError(NOT_A_HEARTBEAT)
     plain = decrypt(packet[:_BLOCK], packet[_BLOCK:])
     # With a wrong key the padding still looks right in one of 256 packets.
     if plain is None or not plain.startswith(_HEARTBEAT_PREFIX):
@@ -98,17 +100,17 @@ def _node_of(plain: bytes) -> str:
     try:
         term = decode(plain[len(_HEARTBEAT_PREFIX) :], _MAX_TERMS)
     except TermError:
-        raise UnreadableError(NO_NAME) from None
+        raise UnreadableError(INVALID_NAME) from None
     name = term.get("node") if isinstance(term, dict) else None
     if name == _UNNAMED_NODE:
-        raise UnreadableError(NAMELESS)
+        raise UnreadableError(UNNAMED_SENDER)
     # The name must be an atom. An Erlang binary is decoded as bytes.
     if not isinstance(name, Atom):
-        raise UnreadableError(NO_NAME)
+        raise UnreadableError(INVALID_NAME)
     try:
         return check_node_name("", str(name))
     except OptionError:
-        raise UnreadableError(NO_NAME) from None
+        raise UnreadableError(INVALID_NAME) from None
 
 
 def _aes_256_cbc(key: bytes) -> Decrypt:

@@ -17,8 +17,8 @@ from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
 from ..._model.options import Option, StrategyOptions, port, seconds
 from .collector import HeartbeatCollector
-from .listener import channel_of, dropped, open_socket
-from .packet import MAX_BYTES, reader
+from .listener import channel_of, dropped_packets, open_socket
+from .packet import MAX_BYTES, packet_parser
 
 
 def _check_ttl(option: str, value: int) -> None:
@@ -51,13 +51,13 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises DiscoveryError: the socket failed, or no heartbeat was received.
     """
     channel = channel_of(config)
-    collector = HeartbeatCollector(reader(config["secret"]))
+    collector = HeartbeatCollector(packet_parser(config["secret"]))
     with open_socket(channel) as sock:
         try:
             _listen(sock, config["listen"], collector)
         except OSError as error:
             raise DiscoveryError(f"listening on {channel} failed: {error.strerror}") from error
-        lost = dropped(sock)
+        lost = dropped_packets(sock)
     return collector.discovery(str(channel), config["listen"], lost)
 
 

@@ -121,7 +121,7 @@ def parse(lookup: str, items: Iterable[Any], naming: Naming) -> PageContent:
         try:
             read(item, naming, page_content)
         except MALFORMED:
-            page_content.problem("an object is malformed", where(item))
+            page_content.problem("an object is malformed", describe_object(item))
     return page_content
 
 
@@ -131,7 +131,7 @@ def is_ready(status: Mapping[str, Any]) -> bool:
     return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
-def where(item: Any) -> str:
+def describe_object(item: Any) -> str:
     metadata = item.get("metadata") if isinstance(item, dict) else None
     if not isinstance(metadata, dict):
         return repr(item)[:80]
@@ -186,7 +186,7 @@ def _read_slice(slice_: Any, naming: Naming, page_content: PageContent) -> None:
         _note_service(page_content, namespace, own_service, has_addresses and bool(endpoints))
     if not has_addresses:
         if endpoints and own_service:
-            page_content.names.append(FqdnSlice((namespace, own_service), naming.selects, where(slice_)))
+            page_content.names.append(FqdnSlice((namespace, own_service), naming.selects, describe_object(slice_)))
         return
     naming, service = naming.of(labels), own_service or naming.service_name
     port = naming.port_in(slice_.get("ports"))
@@ -215,7 +215,7 @@ def _read_slice(slice_: Any, naming: Naming, page_content: PageContent) -> None:
             # The API specifies that only the first address is used.
             _add_address(page_content, naming, endpoint["addresses"][0], attributes, target, port)
         except MALFORMED:
-            page_content.problem("an endpoint is malformed", where(slice_))
+            page_content.problem("an endpoint is malformed", describe_object(slice_))
 
 
 def _read_endpoints(endpoints: Any, naming: Naming, page_content: PageContent) -> None:
@@ -229,7 +229,7 @@ def _read_endpoints(endpoints: Any, naming: Naming, page_content: PageContent) -
             try:
                 addresses = _list_in(subset, key)
             except MALFORMED:
-                page_content.problem("a subset is malformed", where(endpoints))
+                page_content.problem("a subset is malformed", describe_object(endpoints))
                 continue
             port = naming.port_in(subset.get("ports"))
             for address in addresses:
@@ -250,7 +250,7 @@ def _read_endpoints(endpoints: Any, naming: Naming, page_content: PageContent) -
                     }
                     _add_address(page_content, naming, address["ip"], attributes, target, port)
                 except MALFORMED:
-                    page_content.problem("an address is malformed", where(endpoints))
+                    page_content.problem("an address is malformed", describe_object(endpoints))
 
 
 def _list_in(object_: Any, key: str) -> Any:
@@ -317,7 +317,7 @@ def _add_endpoint(
 def _check_capacity(metadata: Mapping[str, Any], page_content: PageContent) -> None:
     if (metadata.get("annotations") or {}).get(OVER_CAPACITY) == "truncated":
         page_content.problem(
-            f"some addresses were left out ({OVER_CAPACITY}: truncated)", where({"metadata": metadata})
+            f"some addresses were left out ({OVER_CAPACITY}: truncated)", describe_object({"metadata": metadata})
         )
 
 

@@ -18,7 +18,7 @@ from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
 from ..._model.addresses import canonical
 from ..._model.errors import ClusterError, DiscoveryError
 from ..._model.nodes import Discovery
-from .parse import GONE_PHASES, MALFORMED, Naming, NamingError, is_ready, where
+from .parse import GONE_PHASES, MALFORMED, Naming, NamingError, describe_object, is_ready
 
 _FORBIDDEN = 403
 _MAX_SUGGESTIONS = 3
@@ -75,7 +75,7 @@ class ApiReader(NamedTuple):
         return [one for page in kept for one in page]
 
 
-def still_running(
+def unlisted_live_pods(
     reader: ApiReader, naming: Naming, services: Sequence[tuple[str, str]], listed: Discovery
 ) -> frozenset[str]:
     """Cross-check a discovery against the pods, and return the node names of live pods that it does not list.
@@ -124,7 +124,7 @@ def _running_names(naming: Naming, service: Service, pods: Iterable[Any]) -> Ite
             address = next((one for one in addresses if _family(one) in service.families), "")
             namespace = metadata["namespace"]
         except MALFORMED:
-            raise DiscoveryError(f"the API server returned a malformed pod: {where(pod)}") from None
+            raise DiscoveryError(f"the API server returned a malformed pod: {describe_object(pod)}") from None
         if address or waits:
             with contextlib.suppress(NamingError):
                 yield naming.name(address, namespace, hostname, service.name)

@@ -23,7 +23,7 @@ from ..._model.nodes import Discovery
 from ..._model.options import Option, StrategyOptions, basename, count, seconds
 from .merge import PageContent, merge, services_of
 from .parse import Naming, parse
-from .services import ApiReader, service_suggestion, still_running
+from .services import ApiReader, service_suggestion, unlisted_live_pods
 
 _LABEL_KEY = re.compile(r"([a-z0-9.-]{1,253}/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?")
 _PODS = "pods"
@@ -137,7 +137,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
 def _cross_checked(reader: ApiReader, found: Discovery, page_contents: Sequence[PageContent]) -> Discovery:
     try:
-        running = still_running(reader, _naming(reader.config), list(services_of(page_contents)), found)
+        running = unlisted_live_pods(reader, _naming(reader.config), list(services_of(page_contents)), found)
     except DiscoveryError as error:
         return Discovery.partial(found.nodes, [f"could not cross-check the Services' pods before a prune: {error}"])
     return replace(found, still_running=running)

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import FailedWithResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Backoff
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_supervisor
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import pace
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import timing
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events import restarting_watch as _restarting_watch
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import keep_watching
 
@@ -24,7 +24,7 @@ Begin = Callable[[int, Callable[[], None]], Awaitable[None]]
 
 def _messages_until(monkeypatch: pytest.MonkeyPatch, times: int, begin: Begin) -> list[str]:
     """Return the messages until the watch has started ``times`` times. ``begin`` is the fake watch."""
-    monkeypatch.setattr(pace, "MIN_ROUND_GAP", 0.01)
+    monkeypatch.setattr(timing, "MIN_ROUND_GAP", 0.01)
     messages: list[str] = []
     begun = 0
     enough = asyncio.Event()

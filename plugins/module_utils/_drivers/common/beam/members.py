@@ -15,7 +15,7 @@ from ...._model.errors import UnreachableError
 from ...._model.nodes import Node
 from ...._model.observation import Observation, Unreachable, View
 from ...base import NOT_QUERIED, max_undesired_queries
-from ..polling import until_stable
+from ..polling import poll_until_stable
 from .opener import ConnectionOpener, phases_of
 from .query import ViewQuery
 
@@ -226,5 +226,5 @@ async def watch_removal(
         removal = Removal(gone & peers if answered else gone, answered)
         return not removal.listed
 
-    await until_stable(all_are_out, _REMOVAL_TIMEOUT, watch_seconds)
+    await poll_until_stable(all_are_out, _REMOVAL_TIMEOUT, watch_seconds)
     return removal

@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils import _drivers, 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import (
     CONFIG_SPEC,
     DRIVER_CONFIG_SPEC,
-    merged,
+    merge_specs,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Option, Options, StrategyOptions
@@ -53,9 +53,9 @@ def test_merged_specs_have_all_options_and_mark_secrets_no_log() -> None:
 @pytest.mark.parametrize("other", [Option("int"), Option("list", elements="str"), Option(no_log=True)])
 def test_conflicting_declarations_of_an_option_are_rejected(other: Option) -> None:
     same = Options({"host": Option(default="a", required=True, choices=("a",))})
-    assert merged([Options({"host": Option()}), same]) == {"host": {"type": "str"}}
+    assert merge_specs([Options({"host": Option()}), same]) == {"host": {"type": "str"}}
     with pytest.raises(ValueError, match="option 'host' is declared as"):
-        merged([Options({"host": Option()}), Options({"host": other})])
+        merge_specs([Options({"host": Option()}), Options({"host": other})])
 
 
 @pytest.mark.parametrize(("name", "options"), DECLARATIONS)
@@ -86,7 +86,7 @@ def test_capabilities_of_strategies() -> None:
     assert strategies_with("watchable") == strategies_with("uses_kubernetes_api") == {"kubernetes"}
     assert (
         strategies_with("has_ttl")
-        == strategies_with("may_lack_live")
+        == strategies_with("may_omit_live_members")
         == {"dns", "dns_srv", "kubernetes_dns", "kubernetes_dns_srv"}
     )
     assert strategies_with("samples") == {"dns", "dns_srv"}

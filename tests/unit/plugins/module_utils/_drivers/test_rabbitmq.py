@@ -44,7 +44,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import HoldsData
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import DataTableRules
 
 A, B, C, D = (f"rabbit@{letter}" for letter in "abcd")
 STATE: tuple[Any, ...] = ([*b"3.10.8"], "mnesia", [Atom(A), Atom(B)], [Atom(A)], [], [], Atom("false"))
@@ -66,7 +66,9 @@ def planned(
     table = table_of(views, views[main.observer], frozenset(desired), {}, ReplicaStatus(lacking))
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
-    todo = plan(discovery, Observation(views, member_table=table), Policy(scope=("*",)), HoldsData(reversible=False))
+    todo = plan(
+        discovery, Observation(views, member_table=table), Policy(scope=("*",)), DataTableRules(reversible=False)
+    )
     return {action.node: action.reason if action.refused else action.kind for action in todo.actions}
 
 

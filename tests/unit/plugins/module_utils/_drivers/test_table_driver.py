@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
     Member,
     MemberReport,
-    main_list,
+    authoritative_report,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.table_driver import Retry, Step, TableDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError, UnreachableError
@@ -28,7 +28,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes i
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation, Reason
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from tests.harness.simulation import virtual_time
 
@@ -45,7 +45,7 @@ class Simulated(TableDriver[MemberReport]):
     system = "simulated"
 
     def __init__(self, frozen: str = "", errors: Sequence[str] = (), stale: str = "", cut_off: str = "") -> None:
-        super().__init__(Table(reversible=False), TIMEOUT)
+        super().__init__(VotingRules(reversible=False), TIMEOUT)
         self.frozen, self.errors, self.stale, self.cut_off = frozen, list(errors), stale, cut_off
         self.members = FIVE
         self.steps: list[Step] = []
@@ -121,8 +121,8 @@ def test_only_a_blank_node_may_join() -> None:
 
 def test_without_cluster_ids_disjoint_lists_are_different_clusters() -> None:
     one, other = MemberReport("1", FIVE[:2]), MemberReport("3", FIVE[2:4], proven=True)
-    assert main_list([one, other]) is None
-    assert main_list([MemberReport("1", (*FIVE[:2], FIVE[4])), other]).id == "1"
+    assert authoritative_report([one, other]) is None
+    assert authoritative_report([MemberReport("1", (*FIVE[:2], FIVE[4])), other]).id == "1"
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.suggestions import (
+    closest_name,
     edit_distance,
-    nearest,
     unknown_options,
 )
 from hypothesis import given
@@ -47,17 +47,17 @@ def test_edit_distance_is_zero_only_for_equal_names(one: str, other: str) -> Non
 
 def test_nearest_returns_the_closest_name_or_none() -> None:
     known = ("prune", "prune_live", "protect")
-    assert nearest("prun", known) == "prune"
-    assert nearest("Prune_Life", known) == "prune_live"
-    assert nearest("quorum", known) is None
-    assert nearest("prone_live", known, most=1) == "prune_live"
-    assert nearest("prone_life", known, most=1) is None
+    assert closest_name("prun", known) == "prune"
+    assert closest_name("Prune_Life", known) == "prune_live"
+    assert closest_name("quorum", known) is None
+    assert closest_name("prone_live", known, most=1) == "prune_live"
+    assert closest_name("prone_life", known, most=1) is None
 
 
 def test_short_name_matches_a_word_of_a_longer_name_but_not_a_distant_short_name() -> None:
-    assert nearest("port", ("client_port", "lost")) == "client_port"
-    assert nearest("port", ("lost",)) is None
-    assert nearest("lots", ("client_port", "lost")) == "lost"
+    assert closest_name("port", ("client_port", "lost")) == "client_port"
+    assert closest_name("port", ("lost",)) is None
+    assert closest_name("lots", ("client_port", "lost")) == "lost"
 
 
 def test_unknown_options_are_found_at_any_depth() -> None:

@@ -10,16 +10,16 @@ import dataclasses
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAloneRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
 
-EXCLUSIVE = Exclusive(reversible=True, leaves_itself=True)
-TRANSITIVE = Transitive(reversible=True)
-PAIRWISE = Pairwise(reversible=True)
-IRREVERSIBLE = Pairwise(reversible=False)
-JOINS_ALONE = JoinsAlone(reversible=False, leaves_itself=True, spreads=True)
+EXCLUSIVE = ExclusiveRules(reversible=True, leaves_itself=True)
+TRANSITIVE = TransitiveRules(reversible=True)
+PAIRWISE = PairwiseRules(reversible=True)
+IRREVERSIBLE = PairwiseRules(reversible=False)
+JOINS_ALONE = JoinsAloneRules(reversible=False, leaves_itself=True, spreads=True)
 AT_ONCE = Policy(scope=("app@*",), confirmations=1, max_prune="100%", min_nodes=0)
 
 

@@ -23,20 +23,20 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAloneRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
 
 FILE = Path(__file__).with_name("recorded_plans.json.gz")
 COUNT = 500
 _MAX_NODES = 8
 _RULES: dict[str, Rules] = {
-    "pairwise": Pairwise(reversible=True),
-    "pairwise, irreversible": Pairwise(reversible=False),
-    "transitive": Transitive(reversible=True),
-    "exclusive": Exclusive(reversible=True, leaves_itself=True),
-    "joins alone": JoinsAlone(reversible=False, leaves_itself=True, spreads=True),
+    "pairwise": PairwiseRules(reversible=True),
+    "pairwise, irreversible": PairwiseRules(reversible=False),
+    "transitive": TransitiveRules(reversible=True),
+    "exclusive": ExclusiveRules(reversible=True, leaves_itself=True),
+    "joins alone": JoinsAloneRules(reversible=False, leaves_itself=True, spreads=True),
 }
 
 Situation = dict[str, Any]

@@ -21,9 +21,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import Exclusive
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAlone
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import Transitive
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAloneRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
 from hypothesis import strategies as st
 
 from .plans import EXCLUSIVE, IRREVERSIBLE, JOINS_ALONE, PAIRWISE, TRANSITIVE
@@ -41,7 +41,7 @@ REAL_RULES = [
     dataclasses.replace(JOINS_ALONE, comes_back=True),
 ]
 """The rules of the drivers exec, ejabberd and erlang (in each mode, with a fence, and with a custom connect)."""
-SHARED_LIST_RULES = [rules for rules in REAL_RULES if isinstance(rules, JoinsAlone)]
+SHARED_LIST_RULES = [rules for rules in REAL_RULES if isinstance(rules, JoinsAloneRules)]
 
 states = st.sampled_from(NODE_STATES)
 some_names = st.sets(st.sampled_from(NAMES))
@@ -166,7 +166,7 @@ def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
     sides = {name: draw(st.sampled_from(kinds)) for name in sorted(draw(st.sets(st.sampled_from(NAMES), min_size=3)))}
     with_silent = draw(st.booleans())  # they belong to cluster "one", and are dead or unreachable
     dead = {name for name, side in sides.items() if side == "silent" and draw(st.booleans())}
-    is_table = isinstance(rules, JoinsAlone)
+    is_table = isinstance(rules, JoinsAloneRules)
     views = {}
     for observer in sides:
         if sides[observer] == "silent":
@@ -178,13 +178,13 @@ def _clusters(draw: Any, rules: Rules, steady: bool) -> Observation:
             down |= cut
         else:
             listed = own - cut
-        if isinstance(rules, Transitive):
+        if isinstance(rules, TransitiveRules):
             listed, down = listed - down, frozenset()
-        unsynced = own & frozenset(draw(few_names)) if isinstance(rules, Exclusive) and not steady else frozenset()
+        unsynced = own & frozenset(draw(few_names)) if isinstance(rules, ExclusiveRules) and not steady else frozenset()
         views[observer] = View(
             observer,
             listed,
-            synced=listed - unsynced if isinstance(rules, Exclusive) else None,
+            synced=listed - unsynced if isinstance(rules, ExclusiveRules) else None,
             down=down & listed,
             stopping=not steady and draw(st.integers(0, 5)) == 0,
             holds=frozenset(draw(st.sets(st.just("passwd")))) if is_table else frozenset(),

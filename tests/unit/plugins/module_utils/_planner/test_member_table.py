@@ -21,7 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -109,8 +109,10 @@ class Cluster:
         assert self.has_quorum, f"{action} has cost the cluster its quorum"
 
 
-def planned(cluster: Cluster, desired: list[str], policy: Policy, absence: Absence = REMEMBERED) -> tuple[Plan, Table]:
-    rules = Table(reversible=False, drain=policy.drain, min_tolerance=policy.min_tolerance)
+def planned(
+    cluster: Cluster, desired: list[str], policy: Policy, absence: Absence = REMEMBERED
+) -> tuple[Plan, VotingRules]:
+    rules = VotingRules(reversible=False, drain=policy.drain, min_tolerance=policy.min_tolerance)
     discovery = Discovery.complete([Node(name) for name in desired])
     return plan(discovery, cluster.seen(desired), policy, rules, absence=absence), rules
 
@@ -260,6 +262,6 @@ def test_all_names_of_a_member_are_matched() -> None:
     known = replace(seen, member_table=replace(seen.member_table, entries=entries))
     discovery = Discovery.complete([Node(name) for name in NAMES[:2]])
     for policy in (replace(POLICY, protect=("10.0.0.*",)), replace(POLICY, scope=("kv1", "10.1.*"))):
-        assert not plan(discovery, known, policy, Table(reversible=False), absence=REMEMBERED).prunes
+        assert not plan(discovery, known, policy, VotingRules(reversible=False), absence=REMEMBERED).prunes
     in_scope = replace(POLICY, scope=("10.0.0.3",))
-    assert plan(discovery, known, in_scope, Table(reversible=False), absence=REMEMBERED).prunes
+    assert plan(discovery, known, in_scope, VotingRules(reversible=False), absence=REMEMBERED).prunes

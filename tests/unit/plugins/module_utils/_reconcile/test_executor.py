@@ -18,7 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Obstacle, Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import Pairwise
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.pairwise import PairwiseRules
 
 from tests.harness.simulation import virtual_time
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -138,7 +138,7 @@ def test_action_without_a_reported_outcome_is_unknown() -> None:
     assert "the driver did not report the outcome" in warnings_of(run)
 
 
-class GuardedRules(Pairwise):
+class GuardedRules(PairwiseRules):
     guarded = True
 
     def guard(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
@@ -164,7 +164,7 @@ class CountingDriver(SimulatedDriver):
 
 
 @pytest.mark.parametrize(
-    ("rules", "observations"), [(Pairwise(reversible=True), 2), (GuardedRules(reversible=True), 3)]
+    ("rules", "observations"), [(PairwiseRules(reversible=True), 2), (GuardedRules(reversible=True), 3)]
 )
 def test_guarded_rules_can_cancel_actions_between_stages(rules, observations) -> None:
     driver = CountingDriver(Cluster(names(1, 2, 9), names(3), names(4), transitive=False), rules)

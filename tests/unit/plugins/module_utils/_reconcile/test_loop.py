@@ -20,9 +20,9 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import loop as _loop
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import pace as _pace
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import runs as _reconcile
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import Backoff, LoopTiming
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import timing
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import Backoff, LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._results import history as _history
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import Pause
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import TopologyState
@@ -64,7 +64,7 @@ def loop(monkeypatch: pytest.MonkeyPatch, loop_in_real_time):
 
 @pytest.fixture
 def loop_in_real_time(monkeypatch: pytest.MonkeyPatch):
-    def keep_whole(scenario, pace, memory=None, **policy):
+    def run_loop(scenario, pace, memory=None, **policy):
         monkeypatch.setattr(_reconcile, "driver_for", lambda _topology: scenario.driver)
         monkeypatch.setattr(_reconcile, "discover", scenario.discover)
         topology = topology_of(
@@ -76,9 +76,9 @@ def loop_in_real_time(monkeypatch: pytest.MonkeyPatch):
             }
         )
         known = TopologyState(topology, str(memory)) if memory else None
-        return _loop.keep_whole(topology, 5, False, pace, scenario.emitted.append, known).values
+        return _loop.run_loop(topology, 5, False, pace, scenario.emitted.append, known).values
 
-    return keep_whole
+    return run_loop
 
 
 LIFECYCLE_EVENTS = ("started", "alive", "ended")
@@ -308,7 +308,7 @@ def test_source_change_triggers_a_run_at_once_and_a_burst_triggers_one(loop, mon
         lambda _number: times.append(asyncio.get_running_loop().time()),
     )
     result = loop(scenario, LoopTiming(duration=100, interval=60, watch=True))
-    assert times == pytest.approx([0, 30, 30 + _pace.MIN_ROUND_GAP, 90 + _pace.MIN_ROUND_GAP])
+    assert times == pytest.approx([0, 30, 30 + timing.MIN_ROUND_GAP, 90 + timing.MIN_ROUND_GAP])
     assert kinds(result["events"]) == [("watch", None)]
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, Report
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import Driver, OutcomeCallback
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     ClusterError,
     OptionError,
@@ -31,7 +31,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.mainte
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import StateError
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.maintenance import holder_of
 
@@ -46,7 +46,7 @@ class Brokers(Driver):
     """A member table whose members are drained for a stop. ``problem`` makes each drain fail halfway."""
 
     def __init__(self) -> None:
-        self._rules = Table(reversible=False)
+        self._rules = VotingRules(reversible=False)
         self.members, self.down, self.drained = set(NAMES), set[str](), set[str]()
         self.problem = ""
 
@@ -61,7 +61,7 @@ class Brokers(Driver):
     async def settle(self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Any) -> Observation:
         return await self.observe(desired, in_scope)
 
-    async def perform(self, stage: Stage, desired: Sequence[Node], report: Report) -> None:
+    async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         self.members.remove(stage[0].node)
         report(stage[0], Done())
 

@@ -12,8 +12,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, SourceAnswer
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.loop import Loop
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import LoopTiming
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.history import History
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver

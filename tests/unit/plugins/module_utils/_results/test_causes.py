@@ -5,27 +5,27 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import abbreviate_names, causes
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import abbreviate_names, group_by_cause
 
 
 def test_problems_that_differ_only_in_the_node_share_a_cause() -> None:
     nodes = ("app@10.0.0.9", "app@10.0.0.10")
     problems = {name: f"{name} ({name[4:]}:{4000 + len(name)}) is silent" for name in nodes}
-    assert causes(problems) == [(nodes, "is silent")]
+    assert group_by_cause(problems) == [(nodes, "is silent")]
     problems = {name: f"cookie rejected by {name} ({name[4:]}:{4000 + len(name)}): check it" for name in nodes}
-    assert causes(problems) == [(nodes, "cookie rejected by …: check it")]
+    assert group_by_cause(problems) == [(nodes, "cookie rejected by …: check it")]
 
 
 def test_problem_of_a_single_node_keeps_its_name() -> None:
-    assert causes({"app@10.0.0.9": "no epmd on 10.0.0.9"}) == [(("app@10.0.0.9",), "no epmd on 10.0.0.9")]
+    assert group_by_cause({"app@10.0.0.9": "no epmd on 10.0.0.9"}) == [(("app@10.0.0.9",), "no epmd on 10.0.0.9")]
 
 
 def test_different_causes_stay_apart() -> None:
-    assert causes({"web2": "refused", "web1": "timed out", "web3": "refused"}) == [
+    assert group_by_cause({"web2": "refused", "web1": "timed out", "web3": "refused"}) == [
         (("web1",), "timed out"),
         (("web2", "web3"), "refused"),
     ]
-    assert causes({}) == []
+    assert group_by_cause({}) == []
 
 
 def test_long_name_list_is_abbreviated_with_a_count() -> None:

@@ -12,7 +12,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.observatio
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Done, Failed, Pending, Unknown
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Events, joined
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.events import Events, joined_nodes
 
 from .._planner.plans import AT_ONCE, IRREVERSIBLE, PAIRWISE, TRANSITIVE, discovered, mesh, name, names
 
@@ -62,7 +62,7 @@ def listing(**peers):
     ],
 )
 def test_joined_returns_the_nodes_added_to_the_largest_island(before, after, expected) -> None:
-    assert joined([tuple(part) for part in before], [tuple(part) for part in after]) == frozenset(expected)
+    assert joined_nodes([tuple(part) for part in before], [tuple(part) for part in after]) == frozenset(expected)
 
 
 def test_node_connected_over_several_rounds_has_one_joined_event() -> None:

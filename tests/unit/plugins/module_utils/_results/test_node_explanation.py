@@ -30,7 +30,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.node_exp
     explain_node,
     matching_nodes,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import feasible
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import without_impossible_connects
 
 from tests.harness.paths import ROOT
 
@@ -140,7 +140,7 @@ def test_unknown_or_ambiguous_query_gets_a_hint() -> None:
 def test_connect_to_a_down_node_is_not_predicted() -> None:
     connects = tuple(Action(CONNECT, node, "missing", A) for node in (B, C))
     observed = Observation({}, {B: Unreachable("it does not run", is_down=True), C: Unreachable("too far for us")})
-    assert feasible(Plan(connects), observed).actions == connects[1:]
+    assert without_impossible_connects(Plan(connects), observed).actions == connects[1:]
 
 
 def test_every_referenced_guide_and_section_exists() -> None:

@@ -18,7 +18,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import MembershipResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconciler import Reconciler
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.lock import ClusterLock
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
@@ -42,8 +42,8 @@ class TableDriver(SimulatedDriver):
         self.stops = False
 
     @property
-    def rules(self) -> Table:
-        return Table(reversible=False)
+    def rules(self) -> VotingRules:
+        return VotingRules(reversible=False)
 
     async def observe(self, desired: Sequence[Node], in_scope: Any) -> Observation:
         return self.voters.seen([node.name for node in desired])

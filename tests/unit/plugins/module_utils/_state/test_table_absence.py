@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import Table
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 
 from tests.harness.simulation.cluster import Cluster
 from tests.harness.simulation.runs import Runs
@@ -45,7 +45,7 @@ class TableRuns(Runs):
         state.absence.record_discovery(discovery)
         state.table.record_identities(table, discovery.names)
         state.absence.record_members(seen)
-        rules = Table(reversible=False)
+        rules = VotingRules(reversible=False)
         todo = plan(discovery, seen, self.topology.policy, rules, absence=state.absence.evidence({}))
         return [action.reason for action in todo.actions if action.node == third.name]
 

@@ -10,10 +10,10 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses import (
     Prefix,
     embedded_ipv4,
+    format_address,
     ip_of,
     nat64_prefixes,
     normalize_host,
-    text_of,
     why_unusable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
@@ -60,7 +60,9 @@ def test_no_address_is_lost_and_order_does_not_matter(addresses: list[object]) -
     reached = {ip.number for ip in map(ip_of, texts) if ip.version == 4}
     for ip in map(ip_of, texts):
         assert (
-            why_unusable(ip) or text_of(ip) in {node.address for node in nodes} or reached & {*embedded_ipv4(ip.number)}
+            why_unusable(ip)
+            or format_address(ip) in {node.address for node in nodes}
+            or reached & {*embedded_ipv4(ip.number)}
         )
     assert dns.nodes_of("app", reversed(texts)) == (nodes, left_out)
 

@@ -16,14 +16,14 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms im
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import (
     ENCRYPTED,
-    FOREIGN,
+    INVALID_NAME,
     MAX_BYTES,
-    NAMELESS,
-    NO_NAME,
-    PLAIN,
+    NOT_A_HEARTBEAT,
+    UNENCRYPTED,
+    UNNAMED_SENDER,
     WRONG_SECRET,
     UnreadableError,
-    reader,
+    packet_parser,
 )
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from hypothesis import example, given, settings
@@ -55,8 +55,8 @@ def encrypted(plain: bytes, secret: str = SECRET, iv: bytes = bytes(range(16)), 
     return iv + encryptor.update(plain + pad) + encryptor.finalize()
 
 
-plain_node = reader(None)
-secret_node = reader(SECRET)
+plain_node = packet_parser(None)
+secret_node = packet_parser(SECRET)
 
 
 def rejection_reason(node_of: Callable[[bytes], str], packet: bytes) -> str:
@@ -92,8 +92,8 @@ def test_extra_keys_in_a_heartbeat_are_ignored() -> None:
 
 
 def test_non_ascii_node_name_is_rejected() -> None:
-    assert rejection_reason(plain_node, heartbeat(atom(100, "node"), atom(115, "äpp@10.0.0.1"))) == NO_NAME
-    assert rejection_reason(plain_node, heartbeat(atom(119, "node"), atom(119, "äpp@10.0.0.1"))) == NO_NAME
+    assert rejection_reason(plain_node, heartbeat(atom(100, "node"), atom(115, "äpp@10.0.0.1"))) == INVALID_NAME
+    assert rejection_reason(plain_node, heartbeat(atom(119, "node"), atom(119, "äpp@10.0.0.1"))) == INVALID_NAME
 
 
 node = atom(119, "node")
@@ -135,33 +135,33 @@ TERMS_WITHOUT_NAME = {
 def test_heartbeat_without_a_valid_name_is_rejected_cheaply(term: bytes) -> None:
     secret = encrypted(PRELUDE + term)
     assert len(secret) <= MAX_BYTES
-    assert assert_cheap(lambda: rejection_reason(plain_node, PRELUDE + term), seconds=0.1) == NO_NAME
-    assert assert_cheap(lambda: rejection_reason(secret_node, secret), seconds=0.1) == NO_NAME
+    assert assert_cheap(lambda: rejection_reason(plain_node, PRELUDE + term), seconds=0.1) == INVALID_NAME
+    assert assert_cheap(lambda: rejection_reason(secret_node, secret), seconds=0.1) == INVALID_NAME
 
 
 def test_heartbeat_from_an_unnamed_vm_is_rejected() -> None:
     packet = heartbeat(atom(100, "node"), atom(100, "nonode@nohost"))
-    assert rejection_reason(plain_node, packet) == NAMELESS
-    assert rejection_reason(secret_node, encrypted(packet)) == NAMELESS
+    assert rejection_reason(plain_node, packet) == UNNAMED_SENDER
+    assert rejection_reason(secret_node, encrypted(packet)) == UNNAMED_SENDER
 
 
 @pytest.mark.parametrize(
     "packet", [b"", b"x", b"HEARTBEAT::", b"heartbeat:", bytes(15), bytes(32), bytes(49), bytes(4096)]
 )
 def test_packet_that_is_not_a_heartbeat_is_reported_as_foreign(packet: bytes) -> None:
-    assert rejection_reason(plain_node, packet) == FOREIGN
-    assert rejection_reason(secret_node, packet) == FOREIGN
+    assert rejection_reason(plain_node, packet) == NOT_A_HEARTBEAT
+    assert rejection_reason(secret_node, packet) == NOT_A_HEARTBEAT
 
 
 def test_mismatch_between_encryption_and_secret_is_reported() -> None:
     assert rejection_reason(plain_node, encrypted(CAPTURED)) == ENCRYPTED
-    assert rejection_reason(secret_node, CAPTURED) == PLAIN
+    assert rejection_reason(secret_node, CAPTURED) == UNENCRYPTED
     # Also if the plain packet's length is a multiple of the AES block size.
     name = f"app@{'h' * 35}"
     block_sized = PRELUDE + encode({Atom("node"): Atom(name)})
     assert len(block_sized) % 16 == 0
     assert plain_node(block_sized) == name
-    assert rejection_reason(secret_node, block_sized) == PLAIN
+    assert rejection_reason(secret_node, block_sized) == UNENCRYPTED
 
 
 def test_oversized_heartbeat_is_rejected() -> None:
@@ -169,7 +169,7 @@ def test_oversized_heartbeat_is_rejected() -> None:
     assert len(longest) == MAX_BYTES
     assert plain_node(longest) == NAME
     longer = PRELUDE + encode({Atom("node"): Atom(NAME), Atom("more"): bytes(MAX_BYTES - 47)})
-    assert rejection_reason(plain_node, longer) == FOREIGN
+    assert rejection_reason(plain_node, longer) == NOT_A_HEARTBEAT
 
 
 def test_wrong_secret_is_always_reported_as_a_decryption_failure() -> None:
@@ -189,14 +189,14 @@ def test_bad_padding_is_reported_as_a_decryption_failure(pad: bytes) -> None:
 
 def test_unencodable_secret_is_rejected_without_being_shown() -> None:
     with pytest.raises(OptionError, match="config.secret: cannot be encoded in UTF-8") as error:
-        reader("hidden\ud800")
+        packet_parser("hidden\ud800")
     assert "hidden" not in str(error.value)
     assert error.value.__suppress_context__
 
 
 def test_non_ascii_secret_is_encoded_as_utf_8() -> None:
     assert (
-        reader("gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")(
+        packet_parser("gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")(
             encrypted(CAPTURED, "gehe\N{LATIN SMALL LETTER I WITH DIAERESIS}m")
         )
         == "alpha@127.0.3.31"

@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check imp
     line_of,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import TIME, names, result
 
@@ -25,7 +25,7 @@ UNDETERMINED = ("discovery_failed", "no_node_answers")
 
 
 def with_verdict(verdict, **more):
-    return reading("chat", result([NAMES], verdict=verdict, **more))
+    return parse_result("chat", result([NAMES], verdict=verdict, **more))
 
 
 @pytest.mark.parametrize("verdict", VERDICTS)
@@ -38,9 +38,9 @@ def test_each_verdict_has_its_exit_code(verdict) -> None:
 
 def test_failed_run_exits_with_code_4() -> None:
     assert exit_code_of(with_verdict("whole", failed=True, msg="a task file of on_join failed")) == 4
-    assert exit_code_of(reading("chat", {"unreachable": True, "msg": "ssh"})) == 4
-    assert exit_code_of(reading("chat", {})) == 4
-    assert exit_code_of(reading("chat", None), allow=VERDICTS) == 4
+    assert exit_code_of(parse_result("chat", {"unreachable": True, "msg": "ssh"})) == 4
+    assert exit_code_of(parse_result("chat", {})) == 4
+    assert exit_code_of(parse_result("chat", None), allow=VERDICTS) == 4
 
 
 def test_failure_from_fail_on_keeps_the_exit_code_of_its_verdict() -> None:
@@ -91,14 +91,14 @@ def test_findings_omitted_from_the_line_become_warnings() -> None:
 
 
 def test_lines_are_in_natural_order() -> None:
-    readings = [reading(name, result([NAMES])) for name in ("web10", "web9")]
+    readings = [parse_result(name, result([NAMES])) for name in ("web10", "web9")]
     assert [line.text.split(":")[0] for line in check_lines(readings)] == ["web9", "web10"]
 
 
 def test_json_output_has_the_worst_exit_code_and_the_details_of_each_topology() -> None:
     readings = [
-        reading("chat", result([NAMES[:2], NAMES[2:]])),
-        reading("pay", result([], verdict="discovery_failed", status="failed", failed=True, msg="403")),
+        parse_result("chat", result([NAMES[:2], NAMES[2:]])),
+        parse_result("pay", result([], verdict="discovery_failed", status="failed", failed=True, msg="403")),
     ]
     output = json.loads(check_json(readings, [], TIME))
     assert (output["time"], output["code"]) == (TIME, 4)

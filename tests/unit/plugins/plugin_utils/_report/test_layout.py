@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from itertools import combinations
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import DISC, MAX_WIDTH, layout
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import MAX_WIDTH, NODE_RADIUS, layout
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -30,20 +30,20 @@ def test_no_two_nodes_overlap_and_all_are_inside_the_picture(sizes, apart) -> No
     assert plan.width <= MAX_WIDTH
     spots = [*(spot for island in plan.islands for spot in island.nodes), *plan.apart]
     for one, other in combinations(spots, 2):
-        assert distance(one, other) >= 2 * DISC
+        assert distance(one, other) >= 2 * NODE_RADIUS
     for spot in spots:
-        assert DISC <= spot.x <= plan.width - DISC
-        assert DISC <= spot.y <= plan.height - DISC
+        assert NODE_RADIUS <= spot.x <= plan.width - NODE_RADIUS
+        assert NODE_RADIUS <= spot.y <= plan.height - NODE_RADIUS
 
 
 @given(SIZES, st.integers(0, 40))
 def test_islands_contain_their_nodes_and_do_not_overlap(sizes, apart) -> None:
     plan = layout(sizes, apart)
     for island in plan.islands:
-        assert all(distance(island.centre, spot) + DISC < island.radius for spot in island.nodes)
+        assert all(distance(island.centre, spot) + NODE_RADIUS < island.radius for spot in island.nodes)
         assert island.radius <= island.centre.x <= plan.width - island.radius
         assert island.centre.y + island.radius < island.label.y < plan.height
     for one, other in combinations(plan.islands, 2):
         assert distance(one.centre, other.centre) > one.radius + other.radius
     for island in plan.islands:
-        assert all(spot.y - DISC > island.label.y for spot in plan.apart)
+        assert all(spot.y - NODE_RADIUS > island.label.y for spot in plan.apart)

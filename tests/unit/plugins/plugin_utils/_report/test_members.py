@@ -9,8 +9,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_of
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import line_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import details, table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import member, table_result
 
@@ -34,11 +34,11 @@ def converged(members, steps, **more):
         **more,
     )
     del given["plan"]
-    return reading("kv", given)
+    return parse_result("kv", given)
 
 
 def test_status_lists_the_members_and_then_the_quorum() -> None:
-    assert lines(reading("kv", table_result(DEGRADED))) == [
+    assert lines(parse_result("kv", table_result(DEGRADED))) == [
         "kv: etcd members",
         "  NAME  ID  ROLE    STATE    VERSION  DB SIZE  TERM  INDEX  LAG",
         "  kv1   a1  leader  running  3.5.1    2.5 MB   2     70     0",
@@ -53,25 +53,25 @@ def test_status_lists_the_members_and_then_the_quorum() -> None:
 
 
 def test_narrow_terminal_loses_the_least_important_columns() -> None:
-    headings = lines(reading("kv", table_result(HEALTHY)), width=52)[1]
+    headings = lines(parse_result("kv", table_result(HEALTHY)), width=52)[1]
     assert headings.split() == ["NAME", "ID", "ROLE", "STATE", "VERSION", "DB", "SIZE", "LAG"]
 
 
 def test_queues_and_streams_of_a_member_are_counted() -> None:
     shown = lines(
-        reading("mq", table_result([member(1, holds={"quorum_queues": 2, "streams": 1, "classic_queues": 0})]))
+        parse_result("mq", table_result([member(1, holds={"quorum_queues": 2, "streams": 1, "classic_queues": 0})]))
     )
     assert shown[2].endswith("2 quorum queues, 1 stream")
 
 
 def test_large_fleet_lists_only_clusters_that_are_not_whole_unless_limited() -> None:
-    fleet = [reading(f"kv{number}", table_result(HEALTHY if number else DEGRADED)) for number in range(11)]
+    fleet = [parse_result(f"kv{number}", table_result(HEALTHY if number else DEGRADED)) for number in range(11)]
     assert [line for line in lines(*fleet) if line.endswith("members")] == ["kv0: etcd members"]
     assert sum(line.endswith("members") for line in lines(*fleet, is_limited=True)) == 11
 
 
 def test_check_line_has_the_quorum_and_the_display_name() -> None:
-    found = reading("kv", table_result([*HEALTHY[:2], member(3, "dead", name="10.0.0.3")]))
+    found = parse_result("kv", table_result([*HEALTHY[:2], member(3, "dead", name="10.0.0.3")]))
     assert line_of(found) == (
         "kv: not whole: 2 of 3 voters running, leader kv1, quorum 2: no further failure is tolerated. "
         "Unreachable: kv3 (connection refused)."

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics, without_timestamps
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import TIME, names, result
 
@@ -29,7 +29,7 @@ def test_metrics_of_a_split_cluster() -> None:
     plan = [{"action": "connect", "node": name, "observer": NAMES[0], "reason": "island"} for name in NAMES[3:]]
     refused = [{"action": "prune", "node": "x", "reason": "max_prune"}]
     given = result([NAMES[:3], NAMES[3:]], plan=plan, refused=refused)
-    assert samples(reading("chat", given)) == {
+    assert samples(parse_result("chat", given)) == {
         'failed{topology="chat"}': "0",
         'converged{topology="chat"}': "0",
         **{f'verdict{{topology="chat",verdict="{one}"}}': str(int(one == "split")) for one in VERDICTS},
@@ -51,11 +51,11 @@ def test_metrics_of_a_split_cluster() -> None:
 
 def test_metrics_from_the_state_directory() -> None:
     memory = {"missing": {"x": "2026-11-22T14:02:07Z"}, "paused": None, "changed": "2026-11-22T14:00:00Z"}
-    found = samples(reading("chat", result([NAMES], memory=memory)))
+    found = samples(parse_result("chat", result([NAMES], memory=memory)))
     assert found['paused{topology="chat"}'] == "0"
     assert found['absent_seconds{topology="chat",node="x"}'] == "60"
     assert found['changed_timestamp_seconds{topology="chat"}'] == "1795356000"
-    paused = reading("chat", result([NAMES], memory={**memory, "paused": "nothing is changed"}))
+    paused = parse_result("chat", result([NAMES], memory={**memory, "paused": "nothing is changed"}))
     assert samples(paused)['paused{topology="chat"}'] == "1"
     assert "absent_seconds{" in metrics([paused])
     assert "absent_seconds{" not in without_timestamps(metrics([paused]))
@@ -64,7 +64,7 @@ def test_metrics_from_the_state_directory() -> None:
 def test_metrics_count_connected_and_pruned_nodes() -> None:
     given = result([NAMES], connected=[{"node": "a"}, {"node": "a"}], pruned=[{"node": "b"}])
     del given["plan"]
-    found = samples(reading("chat", given))
+    found = samples(parse_result("chat", given))
     assert found['connected_nodes{topology="chat"}'] == "1"
     assert found['pruned_nodes{topology="chat"}'] == "1"
     assert not any(key.startswith("planned") for key in found)
@@ -72,7 +72,7 @@ def test_metrics_count_connected_and_pruned_nodes() -> None:
 
 @pytest.mark.parametrize("given", [{}, {"unreachable": True}, {"failed": True, "msg": "x"}])
 def test_unknown_values_have_no_sample(given) -> None:
-    assert samples(reading("chat", given)) == {'failed{topology="chat"}': "1", 'converged{topology="chat"}': "0"}
+    assert samples(parse_result("chat", given)) == {'failed{topology="chat"}': "1", 'converged{topology="chat"}': "0"}
 
 
 def test_failed_discovery_has_no_cluster_metrics() -> None:
@@ -86,7 +86,7 @@ def test_failed_discovery_has_no_cluster_metrics() -> None:
         connected=[],
         pruned=[],
     )
-    assert {key.split("{")[0] for key in samples(reading("chat", given))} == {
+    assert {key.split("{")[0] for key in samples(parse_result("chat", given))} == {
         "failed",
         "converged",
         "verdict",
@@ -97,7 +97,7 @@ def test_failed_discovery_has_no_cluster_metrics() -> None:
 
 
 def test_labels_are_escaped_and_each_metric_is_one_family() -> None:
-    readings = [reading(name, result([NAMES])) for name in ('a"b\\c\nd', "plain")]
+    readings = [parse_result(name, result([NAMES])) for name in ('a"b\\c\nd', "plain")]
     text = metrics(readings)
     assert 'topology="a\\"b\\\\c\\nd"' in text
     families = re.findall(r"^# TYPE (\S+) ", text, re.MULTILINE)
@@ -110,7 +110,7 @@ def test_file_is_changed_only_if_more_than_timestamps_differ(tmp_path: Path) -> 
     path = tmp_path / "selfheal.prom"
 
     def write(islands, time=TIME, mode=0o644, check_mode=False):
-        text = metrics([reading("chat", result(islands, time=time))])
+        text = metrics([parse_result("chat", result(islands, time=time))])
         return ReportFile(path, text, mode, without_timestamps).write(check_mode)
 
     assert write([NAMES], check_mode=True)[0]

@@ -12,10 +12,10 @@ from math import dist
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element, visible
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element, escape_invisible
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import page, without_timestamps
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import summary_of
 from hypothesis import given
 from hypothesis import strategies as st
@@ -81,7 +81,7 @@ def text_of(*readings):
 
 
 def hostile(bad):
-    return reading(
+    return parse_result(
         bad,
         result(
             [[bad, f"{bad}2"], [f"{bad}3"]],
@@ -108,12 +108,12 @@ def test_untrusted_data_adds_no_tags_or_attributes(bad) -> None:
     assert seen.tags == harmless.tags
     assert seen.attributes == harmless.attributes
     assert not any(key.startswith("on") or key in ("style", "src") for key in seen.attributes)
-    assert visible(bad)[:60] in "".join(seen.words)
+    assert escape_invisible(bad)[:60] in "".join(seen.words)
 
 
 @given(st.lists(st.text(), min_size=1, max_size=4, unique=True), st.text())
 def test_any_node_name_gives_well_formed_html_without_control_characters(nodes, reason) -> None:
-    text = page([reading("app", result([nodes], unreachable={nodes[0]: reason}))], reason, TIME)
+    text = page([parse_result("app", result([nodes], unreachable={nodes[0]: reason}))], reason, TIME)
     text.encode()
     assert ParsedPage(text).tags <= ALLOWED
     assert not re.search("[\x00-\x09\x0b-\x1f\x7f\u202a-\u202e\u2066-\u2069]", text)
@@ -123,7 +123,7 @@ def test_any_node_name_gives_well_formed_html_without_control_characters(nodes, 
 def test_each_svg_is_well_formed_xml(size) -> None:
     everyone = names(size)
     lost = everyone[-1]
-    text = page([reading("app", result([everyone[:-1], [lost]], unreachable={lost: "<"}))], "x", TIME)
+    text = page([parse_result("app", result([everyone[:-1], [lost]], unreachable={lost: "<"}))], "x", TIME)
     pictures = re.findall(r"<svg .*?</svg>", text, re.DOTALL)
     assert pictures
     for picture in pictures:
@@ -133,14 +133,14 @@ def test_each_svg_is_well_formed_xml(size) -> None:
 def test_page_lists_every_topology_worst_first() -> None:
     everyone = names(5)
     readings = [
-        reading("whole", result([everyone])),
-        reading("split10", result([everyone[:2], everyone[2:]])),
-        reading("split9", result([everyone[:2], everyone[2:]])),
-        reading(
+        parse_result("whole", result([everyone])),
+        parse_result("split10", result([everyone[:2], everyone[2:]])),
+        parse_result("split9", result([everyone[:2], everyone[2:]])),
+        parse_result(
             "failed", result([], status="failed", reasons=["403 Forbidden"], converged=False, failed=True, msg="no")
         ),
-        reading("gone", {"unreachable": True, "msg": "No route to host"}),
-        reading("never", {}),
+        parse_result("gone", {"unreachable": True, "msg": "No route to host"}),
+        parse_result("never", {}),
     ]
     found = re.findall(r'<h2 id="t\d+-name"><bdi class="name">(\w+)<', page(readings, "Clusters", TIME))
     assert found == ["gone", "failed", "never", "split9", "split10", "whole"]
@@ -165,7 +165,7 @@ def test_page_shows_node_problems_planned_actions_and_refusals() -> None:
         refused=[{"node": "stray@10.0.0.9", "action": "prune", "reason": "max_prune"}],
         plan=plan,
     )
-    text = text_of(reading("app", given))
+    text = text_of(parse_result("app", given))
     for words in (
         "missing link to 3",
         "only one end lists the link with 4",
@@ -183,7 +183,7 @@ def test_page_shows_node_problems_planned_actions_and_refusals() -> None:
 def test_summary_groups_unreachable_nodes_by_cause() -> None:
     def sentence(unreachable):
         given = result([], desired=names(4), unreachable=unreachable, verdict="no_node_answers", converged=False)
-        return summary_of(reading("app", given))
+        return summary_of(parse_result("app", given))
 
     refused = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in names(4)}
     prefix, no_epmd = "No node answers (4 desired). Unreachable:", "(no epmd on …:4369: Connection refused)"
@@ -197,7 +197,7 @@ def test_summary_groups_unreachable_nodes_by_cause() -> None:
 
 def test_large_island_is_collapsed_but_nodes_with_remarks_stay_visible() -> None:
     def lists(given):
-        text = page([reading("app", given)], "x", TIME)
+        text = page([parse_result("app", given)], "x", TIME)
         folded = "".join(re.findall("<details>.*?</details>", text, re.DOTALL))
         return folded.count('class="name"'), text.count("<bdi") - folded.count("<bdi") - 1
 
@@ -209,9 +209,9 @@ def test_large_island_is_collapsed_but_nodes_with_remarks_stay_visible() -> None
 def test_converge_command_is_shown_only_if_changes_are_planned() -> None:
     plan = [{"action": "connect", "node": names(2)[1], "observer": names(2)[0], "reason": "missing"}]
     readings = [
-        reading("split", result([[one] for one in names(2)], plan=plan)),
-        reading("other", result([[one] for one in names(2)], plan=plan)),
-        reading("whole", result([names(2)])),
+        parse_result("split", result([[one] for one in names(2)], plan=plan)),
+        parse_result("other", result([[one] for one in names(2)], plan=plan)),
+        parse_result("whole", result([names(2)])),
     ]
     text = page(readings, "x", TIME, commands={name: f"heal <{name}>" for name in ("split", "whole")})
     assert re.findall("<code>(.*)</code>", text) == ["heal &lt;split&gt;"]
@@ -224,7 +224,7 @@ def test_page_reloads_only_with_the_refresh_option() -> None:
 
 def test_full_mesh_is_not_whole_if_the_nodes_keep_a_member_table() -> None:
     reason = "links do not show whether this cluster is whole: RabbitMQ keeps its own member table"
-    text = text_of(reading("queue", result([names(2)], converged=False, reasons=[reason])))
+    text = text_of(parse_result("queue", result([names(2)], converged=False, reasons=[reason])))
     for words in ("not whole", "2 members in one island.", "Why the cluster is not whole", reason):
         assert words in text
     assert "each linked with all others" not in text
@@ -232,7 +232,7 @@ def test_full_mesh_is_not_whole_if_the_nodes_keep_a_member_table() -> None:
 
 def test_unknown_figures_are_not_shown_as_zero() -> None:
     text = text_of(
-        reading("app", result([], status="failed", reasons=["403"], converged=False, failed=True, msg="403"))
+        parse_result("app", result([], status="failed", reasons=["403"], converged=False, failed=True, msg="403"))
     )
     assert "unknown: 403" in text
     assert not re.search(r"\b0\b", text)
@@ -240,8 +240,8 @@ def test_unknown_figures_are_not_shown_as_zero() -> None:
 
 def test_cluster_size_selects_graph_matrix_or_no_drawing() -> None:
     for size, mark in ((40, 'class="graph"'), (41, 'class="matrix"'), (1000, 'class="matrix"')):
-        assert mark in page([reading("app", result([names(size)]))], "x", TIME)
-    text = page([reading("app", result([names(1001)]))], "x", TIME)
+        assert mark in page([parse_result("app", result([names(size)]))], "x", TIME)
+    text = page([parse_result("app", result([names(1001)]))], "x", TIME)
     assert "<svg" not in text
     assert "1,001 nodes are too many" in text
     assert "app@10.0.0.1001" in text
@@ -249,7 +249,7 @@ def test_cluster_size_selects_graph_matrix_or_no_drawing() -> None:
 
 @pytest.mark.parametrize("size", [41, 60, 61, 120, 121, 250, 251, 500, 501, 1000])
 def test_matrix_labels_do_not_overlap(size) -> None:
-    text = page([reading("app", result([names(size)]))], "x", TIME)
+    text = page([parse_result("app", result([names(size)]))], "x", TIME)
     for place, least in (('y="([0-9.]+)" class="row"', 11), ('x="([0-9.]+)" y="[0-9.]+" class="column"', 26)):
         found = [float(number) for number in re.findall(place, text)]
         assert len(found) > 5
@@ -259,7 +259,7 @@ def test_matrix_labels_do_not_overlap(size) -> None:
 def test_irregular_matrix_is_not_drawn() -> None:
     everyone = names(400)
     pairs = [(a, b) for at, a in enumerate(everyone) for b in everyone[at + 1 :: 2]]
-    text = page([reading("app", result([everyone], missing=pairs))], "x", TIME)
+    text = page([parse_result("app", result([everyone], missing=pairs))], "x", TIME)
     assert "too irregular to draw" in text
     assert len(text) < 400_000
 
@@ -270,7 +270,7 @@ def test_page_shows_the_newest_events_first_and_counts_the_omitted_ones() -> Non
     ]
     given = result([names(3)], events=events, connected=[], pruned=[])
     del given["plan"]
-    text = text_of(reading("app", given))
+    text = text_of(parse_result("app", given))
     assert text.index("app@10.0.0.100") < text.index("app@10.0.0.60")
     assert "app@10.0.0.50" not in text
     assert "50 more are not shown" in text
@@ -279,15 +279,20 @@ def test_page_shows_the_newest_events_first_and_counts_the_omitted_ones() -> Non
 
 def test_pages_that_differ_only_in_timestamps_compare_equal() -> None:
     before, later = result([names(3)]), result([names(3)], time="2026-11-22T15:00:00Z")
-    pages = [page([reading("app", before)], "x", TIME), page([reading("app", later)], "x", "2026-11-22T15:00:01Z")]
+    pages = [
+        page([parse_result("app", before)], "x", TIME),
+        page([parse_result("app", later)], "x", "2026-11-22T15:00:01Z"),
+    ]
     assert pages[0] != pages[1]
     assert without_timestamps(pages[0]) == without_timestamps(pages[1])
     assert "15:00:0" not in without_timestamps(pages[1])
-    assert without_timestamps(page([reading("app", result([names(4)]))], "x", TIME)) != without_timestamps(pages[0])
+    assert without_timestamps(page([parse_result("app", result([names(4)]))], "x", TIME)) != without_timestamps(
+        pages[0]
+    )
 
 
 def test_page_loads_no_resources_and_allows_only_its_own_style() -> None:
-    text = page([reading("app", result([names(3)]))], "x", TIME)
+    text = page([parse_result("app", result([names(3)]))], "x", TIME)
     policy = f"default-src &#39;none&#39;; style-src &#39;{STYLE_HASH}&#39;; img-src data:"
     assert policy in text
     assert f"<style>{STYLE}</style>" in text
@@ -361,7 +366,7 @@ def test_island_colours_differ_from_each_other_and_from_link_states(colours) -> 
 )
 def test_member_table_has_members_and_a_gauge_instead_of_a_mesh(states, level, outlook) -> None:
     members = [member(number, state) for number, state in enumerate(states, start=1)]
-    html = page([reading("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME)
+    html = page([parse_result("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME)
     seen = ParsedPage(html)
     words = " ".join(" ".join(seen.words).split())
     assert f'class="quorum {level}"' in html
@@ -376,13 +381,13 @@ def test_member_table_has_members_and_a_gauge_instead_of_a_mesh(states, level, o
 def test_member_details_are_escaped(bad) -> None:
     def seen(text):
         given = dict.fromkeys(("name", "display_name", "role", "version", "endpoint"), text)
-        return parsed_page(reading("kv", table_result([member(1, **given, id=f"{text}1", holds={text: 1})])))
+        return parsed_page(parse_result("kv", table_result([member(1, **given, id=f"{text}1", holds={text: 1})])))
 
     assert (seen(bad).tags, seen(bad).attributes) == (seen("harmless").tags, seen("harmless").attributes)
 
 
 def test_writes_to_a_cluster_do_not_change_its_page() -> None:
     def text(**details):
-        return without_timestamps(page([reading("kv", table_result([member(1, **details)]))], "kv", TIME))
+        return without_timestamps(page([parse_result("kv", table_result([member(1, **details)]))], "kv", TIME))
 
     assert text(raft_index=5, lag=0, db_size=1) == text(raft_index=9, lag=2, db_size=2) != text(version="3.6.0")

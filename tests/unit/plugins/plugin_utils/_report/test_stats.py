@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.host_outcomes import custom_stats
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 
 def test_stats_list_the_changes_and_refusals_of_each_topology() -> None:
@@ -16,7 +16,9 @@ def test_stats_list_the_changes_and_refusals_of_each_topology() -> None:
         "pruned": [],
         "refused": [{"action": "prune", "node": "d", "reason": "max_prune"}],
     }
-    stats = custom_stats([reading("chat", result), reading("web", None, "no cookie")])["data"]["selfheal_cluster"]
+    stats = custom_stats([parse_result("chat", result), parse_result("web", None, "no cookie")])["data"][
+        "selfheal_cluster"
+    ]
     assert stats == {
         "chat": {"verdict": "not_whole", "connected": ["b"], "pruned": [], "refused": {"d": "max_prune"}},
         "web": {"verdict": "run_failed", "connected": [], "pruned": [], "refused": {}},
@@ -25,5 +27,5 @@ def test_stats_list_the_changes_and_refusals_of_each_topology() -> None:
 
 def test_node_names_in_stats_cannot_be_templates() -> None:
     result = {"pruned": [{"node": "{{ secret }}"}], "connected": [{"node": "{% if x %}"}, {"node": "{{{# x"}]}
-    stats = custom_stats([reading("chat", result)])["data"]["selfheal_cluster"]["chat"]
+    stats = custom_stats([parse_result("chat", result)])["data"]["selfheal_cluster"]["chat"]
     assert (stats["pruned"], stats["connected"]) == (["{ { secret }}"], ["{ % if x %}", "{ { { # x"])

@@ -8,8 +8,8 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import describe_reason
 from hypothesis import given
 from hypothesis import strategies as st
@@ -24,38 +24,38 @@ def lines(*readings, **options):
 
 
 def test_a_healthy_topology_is_one_row() -> None:
-    assert lines(reading("chat", result([NAMES]))) == [
+    assert lines(parse_result("chat", result([NAMES]))) == [
         "TOPOLOGY  VERDICT  NODES  ISLANDS  UNREACHABLE  REFUSED  DONE",
         "chat      whole      4/4        1            0        0  -",
     ]
 
 
 def test_rows_are_sorted_naturally_and_columns_are_aligned() -> None:
-    shown = lines(*(reading(name, result([NAMES])) for name in ("web10", "web9", "a-long-name")))
+    shown = lines(*(parse_result(name, result([NAMES])) for name in ("web10", "web9", "a-long-name")))
     assert [line.split()[0] for line in shown] == ["TOPOLOGY", "a-long-name", "web9", "web10"]
     assert {line.index("whole") for line in shown[1:]} == {shown[0].index("VERDICT")}
 
 
 def test_table_lists_connected_and_pruned_nodes() -> None:
     done = result([NAMES], connected=[{"node": NAMES[1]}, {"node": NAMES[0]}], pruned=[{"node": "gone"}])
-    row, *below = lines(reading("chat", done))[1:]
+    row, *below = lines(parse_result("chat", done))[1:]
     assert row.endswith("connected 2, pruned 1")
     assert below == ["  chat: connected app@10.0.0.1, app@10.0.0.2", "  chat: pruned gone"]
-    row, *below = lines(reading("chat", done), would=True)[1:]
+    row, *below = lines(parse_result("chat", done), would=True)[1:]
     assert row.endswith("would connect 2, would prune 1")
     assert below[1] == "  chat: would prune gone"
 
 
 def test_multiline_failure_is_shown_on_one_line() -> None:
     failed = {"failed": True, "msg": "these variables are unknown\ntopology_polcy: did you mean topology_policy?"}
-    assert lines(reading("chat", failed))[2:] == [
+    assert lines(parse_result("chat", failed))[2:] == [
         "  chat: these variables are unknown; topology_polcy: did you mean topology_policy?"
     ]
 
 
 def test_table_lists_planned_actions() -> None:
     plan = [{"action": "connect", "node": NAMES[3], "observer": NAMES[0], "reason": "island"}]
-    assert lines(reading("chat", result([NAMES[:3], NAMES[3:]], plan=plan)))[1:] == [
+    assert lines(parse_result("chat", result([NAMES[:3], NAMES[3:]], plan=plan)))[1:] == [
         "chat      split      3/4        2            0        0  -",
         "  chat: would connect app@10.0.0.4",
     ]
@@ -65,7 +65,7 @@ def test_nodes_with_the_same_cause_share_one_line() -> None:
     everyone = names(40)
     silent = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in everyone[1:]}
     refused = [{"action": "prune", "node": f"old{number}", "reason": "max_prune"} for number in (10, 9)]
-    below = lines(reading("chat", result([everyone], unreachable=silent, refused=refused)))[2:]
+    below = lines(parse_result("chat", result([everyone], unreachable=silent, refused=refused)))[2:]
     assert below == [
         "  chat: no answer from app@10.0.0.2, app@10.0.0.3, app@10.0.0.4, app@10.0.0.5, app@10.0.0.6 and 34 more: "
         "no epmd on …:4369: Connection refused",
@@ -77,7 +77,7 @@ def test_table_shows_absence_time_and_lock_holder() -> None:
     refused = [{"node": NAMES[2], "action": "prune", "reason": "not_yet"}]
     memory = {"missing": {NAMES[2]: "2026-11-22T14:02:00Z"}}
     changing = "process 4711 on control (started at 2026-11-22 14:03 UTC)"
-    shown = lines(reading("chat", result([NAMES], refused=refused, memory=memory, changing=changing)))
+    shown = lines(parse_result("chat", result([NAMES], refused=refused, memory=memory, changing=changing)))
     assert f"  chat: being changed by {changing}" in shown
     assert shown[-1].endswith("(policy.absent_for) (missing since 2026-11-22 14:02:00 UTC)")
 
@@ -87,7 +87,7 @@ def test_cause_is_not_repeated_in_other_lines() -> None:
     refused = [{"node": name, "action": "connect", "reason": "no_answer"} for name in NAMES]
     failed: dict[str, Any] = {"failed": True, "msg": "none of the 3 desired nodes answered: Connection refused"}
     seen = result([], desired=NAMES, unreachable=silent, refused=refused, verdict="no_node_answers", **failed)
-    _headings, _row, *details = lines(reading("chat", seen))
+    _headings, _row, *details = lines(parse_result("chat", seen))
     assert len(details) == 1, details
 
 
@@ -95,7 +95,7 @@ def test_unknown_figures_are_shown_as_dashes() -> None:
     failed = result(
         [], verdict="discovery_failed", status="failed", failed=True, msg="topology 'chat': 403", reasons=["403"]
     )
-    assert lines(reading("chat", failed))[1:] == [
+    assert lines(parse_result("chat", failed))[1:] == [
         "chat      discovery failed      -        -            -        -  -",
         "  chat: 403",
     ]
@@ -103,30 +103,30 @@ def test_unknown_figures_are_shown_as_dashes() -> None:
 
 def test_failure_suppressed_by_failed_when_is_still_shown() -> None:
     suppressed = result([NAMES], msg="topology 'chat': interrupted", failed=False, failed_when_result=False)
-    assert lines(reading("chat", suppressed))[2:] == ["  chat: interrupted"]
+    assert lines(parse_result("chat", suppressed))[2:] == ["  chat: interrupted"]
     crashed = {"failed": False, "failed_when_result": False, "failed_when_suppressed_exception": "(no traceback)"}
-    assert lines(reading("chat", crashed))[2:] == ["  chat: the run failed without a reason"]
+    assert lines(parse_result("chat", crashed))[2:] == ["  chat: the run failed without a reason"]
     worked = result([NAMES], failed=False, failed_when_result=False)
-    assert len(lines(reading("chat", worked))) == 2
+    assert len(lines(parse_result("chat", worked))) == 2
 
 
 def test_reasons_beyond_the_limit_become_a_warning() -> None:
     partial = result(
         [NAMES], verdict="not_whole", status="partial", reasons=[f"pod {n} has no address" for n in range(9)]
     )
-    below = lines(reading("chat", partial))[2:]
+    below = lines(parse_result("chat", partial))[2:]
     assert below == [
         "  chat: the discovery is partial: pod 0 has no address",
         *(f"  chat: pod {n} has no address" for n in (1, 2)),
         "  chat: and 6 more reasons",
     ]
-    (warning,) = omitted_findings(reading("chat", partial), " ".join(below))
+    (warning,) = omitted_findings(parse_result("chat", partial), " ".join(below))
     assert warning == f"topology 'chat': {'; '.join(partial['reasons'][3:])}"
 
 
 def test_wrapping_does_not_split_node_names() -> None:
     silent = dict.fromkeys(names(40), "a reason that is rather long, and that has to be wrapped on a small terminal")
-    shown = lines(reading("chat", result([], desired=names(40), unreachable=silent)), width=60)[2:]
+    shown = lines(parse_result("chat", result([], desired=names(40), unreachable=silent)), width=60)[2:]
     assert max(map(len, shown)) <= 60
     assert all(name in " ".join(shown) for name in names(5))
     assert all(line.startswith("    ") for line in shown[1:])
@@ -134,5 +134,5 @@ def test_wrapping_does_not_split_node_names() -> None:
 
 @given(st.text(), st.text())
 def test_untrusted_text_cannot_emit_control_characters(name, reason) -> None:
-    hostile = reading(f"a\x1b[2J{name}", result([NAMES], unreachable={f"x\r{name}": f"\x1b]0;{reason}"}))
+    hostile = parse_result(f"a\x1b[2J{name}", result([NAMES], unreachable={f"x\r{name}": f"\x1b]0;{reason}"}))
     assert all(text.isprintable() for text in lines(hostile))

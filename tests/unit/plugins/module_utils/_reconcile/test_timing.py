@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.pace import loop_timing_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import loop_timing_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import NAMES
 
 

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.causes import natural_sorted
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report import words
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.reading import reading
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -21,7 +21,7 @@ NAMES = names(6)
 
 
 def status(given, failure=""):
-    return words.status_of(reading("app", given, failure))
+    return words.status_of(parse_result("app", given, failure))
 
 
 @pytest.mark.parametrize(
@@ -48,11 +48,11 @@ def test_status_follows_the_verdict_or_the_failure(given, expected) -> None:
 def test_late_failure_keeps_the_verdict_and_raises_the_severity() -> None:
     found = status(result([NAMES]), "a task file failed")
     assert (found.label, found.level, found.rank) == ("whole", words.BAD, words.RUN_FAILED.rank)
-    assert "a task file failed" in words.summary_of(reading("app", result([NAMES]), "a task file failed"))
+    assert "a task file failed" in words.summary_of(parse_result("app", result([NAMES]), "a task file failed"))
 
 
 def test_failed_discovery_reports_no_undesired_members_or_missing_links() -> None:
-    late = reading("app", result([NAMES[:3], NAMES[3:]], status="failed", desired=[], failed=True, msg="403"))
+    late = parse_result("app", result([NAMES[:3], NAMES[3:]], status="failed", desired=[], failed=True, msg="403"))
     assert not late.undesired
     assert late.missing_links is None
     assert late.members == frozenset(NAMES)
@@ -64,9 +64,11 @@ def test_failed_discovery_reports_no_undesired_members_or_missing_links() -> Non
     st.sets(st.sampled_from(NAMES), max_size=5),
 )
 def test_link_is_missing_if_a_responding_end_does_not_list_it(missing, one_end, silent) -> None:
-    read = reading("app", result([NAMES], missing=missing, one_end=one_end, unreachable=dict.fromkeys(silent, "no")))
-    marks = {pair: read.mark(*pair) for pair in combinations(NAMES, 2)}
-    assert marks == {(a, b): read.mark(b, a) for a, b in marks}
+    read = parse_result(
+        "app", result([NAMES], missing=missing, one_end=one_end, unreachable=dict.fromkeys(silent, "no"))
+    )
+    marks = {pair: read.link_state(*pair) for pair in combinations(NAMES, 2)}
+    assert marks == {(a, b): read.link_state(b, a) for a, b in marks}
     assert {frozenset(pair) for pair in read.missing()} == {
         frozenset(pair) for pair, mark in marks.items() if mark in ("one", "none")
     }
@@ -78,10 +80,10 @@ def test_omitted_views_are_restored_only_for_reachable_members() -> None:
     everyone = names(60)
     given = result([everyone], unreachable={everyone[0]: "no"}, one_end=[(everyone[1], everyone[2])])
     given["views"] = {everyone[1]: given["views"][everyone[1]]}
-    read = reading("app", given)
+    read = parse_result("app", given)
     assert read.missing_links == 1
     assert everyone[0] not in read.views
-    never_read = reading("app", {"status": "complete", "desired": NAMES, "failed": True, "msg": "interrupted"})
+    never_read = parse_result("app", {"status": "complete", "desired": NAMES, "failed": True, "msg": "interrupted"})
     assert not never_read.views
 
 
@@ -95,7 +97,7 @@ KEYS = st.sampled_from([*result([[]]), "unreachable", "failed", "msg", "events",
 
 @given(JSON | st.dictionaries(KEYS, JSON))
 def test_any_malformed_result_has_a_status_and_a_summary(given) -> None:
-    read = reading("app", given)
+    read = parse_result("app", given)
     assert isinstance(words.status_of(read), words.Status)
     assert words.summary_of(read)
 

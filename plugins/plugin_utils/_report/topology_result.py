@@ -150,7 +150,7 @@ class TopologyResult:
     def display_name(self, name: str) -> str:
         return self._display_names.get(name, name)
 
-    def few(self, names: Iterable[str]) -> str:
+    def abbreviate(self, names: Iterable[str]) -> str:
         """List the first display names, and count the others."""
         return abbreviate_names(map(self.display_name, names))
 
@@ -161,23 +161,23 @@ class TopologyResult:
         return natural_sorted(self.desired.difference(inside))
 
     @cached_property
-    def unseen(self) -> tuple[str, ...]:
+    def outside_islands(self) -> tuple[str, ...]:
         """The nodes that are in no island, because they did not respond and no responding member lists them."""
         placed = frozenset(name for island in self.islands for name in island)
         return natural_sorted((self.desired | self.members) - placed)
 
     @cached_property
-    def order(self) -> tuple[str, ...]:
+    def ordered_nodes(self) -> tuple[str, ...]:
         """All nodes, island by island. A node's position, counted from 1, is its number on the page."""
-        return (*(name for island in self.islands for name in island), *self.unseen)
+        return (*(name for island in self.islands for name in island), *self.outside_islands)
 
     @cached_property
-    def lacking(self) -> Mapping[str, frozenset[str]]:
+    def missing_peers(self) -> Mapping[str, frozenset[str]]:
         """Map each responding desired node to the desired nodes that it does not list, if there are any."""
         pairs = ((name, self.desired - self.views[name] - {name}) for name in self.desired if name in self.views)
         return {name: lacks for name, lacks in pairs if lacks}
 
-    def mark(self, one: str, other: str) -> str:
+    def link_state(self, one: str, other: str) -> str:
         """Return the state of the link between two nodes: listed by all, some or none of the ends that responded."""
         listed = [b in self.views[a] for a, b in ((one, other), (other, one)) if a in self.views]
         if not listed:
@@ -189,9 +189,9 @@ class TopologyResult:
     def missing(self, among: Collection[str] | None = None) -> Iterator[tuple[str, str]]:
         """Yield each link between desired nodes that a responding end does not list, optionally only ``among`` some."""
         counted = self.desired if among is None else self.desired.intersection(among)
-        for one in counted & self.lacking.keys():
-            for other in self.lacking[one] & counted:
-                if one < other or one not in self.lacking.get(other, ()):
+        for one in counted & self.missing_peers.keys():
+            for other in self.missing_peers[one] & counted:
+                if one < other or one not in self.missing_peers.get(other, ()):
                     yield one, other
 
     @cached_property
@@ -214,7 +214,7 @@ class TopologyResult:
         return bool(self.members or self.unreachable)
 
 
-def reading(topology: str, result: Any, failure: str = "") -> TopologyResult:
+def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResult:
     """Parse one topology's result.
 
     :param result: the result of ``membership`` or ``membership_info``, or of an earlier task that failed.
@@ -271,9 +271,9 @@ def reading(topology: str, result: Any, failure: str = "") -> TopologyResult:
     )
 
 
-def by_name(readings: Sequence[TopologyResult]) -> list[TopologyResult]:
-    """Return the last reading of each topology, sorted naturally by name."""
-    found = {reading.topology: reading for reading in readings}
+def by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:
+    """Return the last result of each topology, sorted naturally by name."""
+    found = {topology_result.topology: topology_result for topology_result in results}
     return [found[name] for name in natural_sorted(found)]
 
 
