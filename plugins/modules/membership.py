@@ -327,6 +327,26 @@ table:
     tolerance:
       description: How many more voters can fail before quorum is lost. A negative value means that quorum is lost.
       type: int
+    shards:
+      description: The shards that have slots, in the order of their slots (Redis Cluster). Otherwise V(none).
+      type: list
+      elements: dict
+      contains:
+        primary:
+          description: The name of the member that owns the slots.
+          type: str
+        replicas:
+          description: The names of its replicas.
+          type: list
+          elements: str
+        synced_replicas:
+          description: The names of those replicas that run and whose link to the primary is up.
+          type: list
+          elements: str
+        slots:
+          description: The first and the last slot of each range.
+          type: list
+          elements: list
     members:
       description: All members. A value that is unknown, or that the system does not have, is V(none).
       type: list
@@ -348,9 +368,10 @@ table:
           type: str
         role:
           description: V(leader), V(voter) or V(learner). V(member) in RabbitMQ, whose members are all equal.
+            V(primary) or V(replica) in Redis Cluster.
           type: str
         voter:
-          description: Whether the member votes. It is false for a learner.
+          description: Whether the member votes. It is false for a learner. In Redis Cluster, primaries with slots vote.
           type: bool
         endpoint:
           description: The member's client URL (etcd).
@@ -362,7 +383,8 @@ table:
           description: How many Raft log entries the member is behind the leader (etcd).
           type: int
         holds:
-          description: How many C(queues) and C(streams) have a replica on the member (running members of RabbitMQ).
+          description: How many C(queues) and C(streams) have a replica on a running member of RabbitMQ, or how many
+            C(slots) and C(keys) a running member of Redis Cluster has.
           type: dict
         db_size:
           description: The size of its database in bytes (etcd).
@@ -382,6 +404,7 @@ table:
     leader: 10.0.0.1
     quorum: 1
     tolerance: 0
+    shards: null
     members:
       - name: 10.0.0.1
         display_name: kv1
@@ -448,6 +471,8 @@ steps:
         - The operation on the member table, or V(none) for a cluster whose membership consists of links.
         - With etcd V(add_learner), V(promote), V(update_peer_url) or V(remove). With RabbitMQ V(join), V(add_replica)
           or V(forget).
+        - With Redis Cluster V(meet), V(add_slots), V(replicate), V(migrate_slots), V(finish_migration), V(failover),
+          V(drain) or V(forget).
         - V(add_learner) is V(pending) once the learner is in the member list. Until the learner starts, RV(refused)
           contains V(promote) with the reason V(awaiting_start).
       type: str

@@ -8,7 +8,8 @@ A driver passes its rules to :class:`TableDriver` and implements three methods: 
 
 - All members are read concurrently. A member that times out is not read again in the same run.
 - The authoritative list, the identities and the states of members are determined by ``common/member_lists.py``.
-- One step is performed at a time, and an interruption waits for its end.
+- One step is performed at a time, and an interruption waits for its end. A long step has parts: ``apply`` is called
+  again for as long as it returns ``Pending`` with ``is_partial``, and an interruption waits only for the current part.
 - A step is ``Done`` only when the members that stay show it.
 """
 
@@ -117,6 +118,17 @@ class TableDriver(Driver, Generic[R]):
         """Return what identifies the connection to a node. Nodes at the same place are read once."""
         return host_of(node), node.port
 
+    def choose_list(self, reports: Iterable[R]) -> Optional[R]:
+        """Return the authoritative report, or None if there is none.
+
+        An override may merge the lists of several members, or choose a blank node as the start of a new cluster.
+        """
+        return authoritative_report(reports)
+
+    def is_foreign(self, report: R, main: R) -> bool:
+        """Return True if a node is not a member of the cluster of the authoritative report."""
+        return is_foreign(report, main)
+
     async def ports_of(self, desired: Sequence[Node], snapshot: ClusterSnapshot[R]) -> Mapping[str, NodePorts]:
         """Return the ports and hosts by which each desired node is found in the member list if it does not respond.
 
@@ -147,12 +159,12 @@ class TableDriver(Driver, Generic[R]):
         An override reads with :meth:`read_all`, and passes what it found to :meth:`store_reports`.
         """
         reports, unreachable, others = await self._read_with_others(desired)
-        main = authoritative_report(reports.values())
+        main = self.choose_list(reports.values())
         if not main:
             self.store_reports((), {})
             return Observation({}, {**unreachable, **dict.fromkeys(reports, Unreachable(_no_list(reports)))})
         nodes = {node.name: node for node in desired}
-        strangers = {name: report for name, report in reports.items() if is_foreign(report, main)}
+        strangers = {name: report for name, report in reports.items() if self.is_foreign(report, main)}
         inside = {name: report for name, report in reports.items() if name not in strangers}
         responding = {**{report.id: (nodes[name], report) for name, report in inside.items()}, **others}
         silent = [node for node in desired if node.name not in inside]
@@ -208,8 +220,15 @@ class TableDriver(Driver, Generic[R]):
         return await observe_until_settled(lambda: self._observe(desired, in_scope), done, _POLL)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
+        latest: dict[Action, Outcome] = {}
+
+        def keep_and_report(action: Action, outcome: Outcome) -> None:
+            latest[action] = outcome
+            report(action, outcome)
+
         for action in stage:
-            await apply_and_report(action, partial(self._change, action, desired), report)
+            while action not in latest or _is_partial(latest[action]):
+                await apply_and_report(action, partial(self._change, action, desired), keep_and_report)
 
     def start_run(self) -> None:
         self._timed_out.clear()
@@ -287,8 +306,8 @@ class TableDriver(Driver, Generic[R]):
                 if pending:
                     _done, pending = await asyncio.wait(pending, timeout=_FALLBACK_DELAY)
                 reports, unreachable = _separated((node, task.result()) for node, task in listed if task.done())
-                main = authoritative_report(reports.values())
-                answered = {report.id for report in reports.values() if main and not is_foreign(report, main)}
+                main = self.choose_list(reports.values())
+                answered = {report.id for report in reports.values() if main and not self.is_foreign(report, main)}
                 absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
                 own = [(one.id, node, read(node)) for one in absent for node in self.listed_endpoints(one, desired)]
                 if not pending:
@@ -300,7 +319,7 @@ class TableDriver(Driver, Generic[R]):
                     main
                     and not isinstance(report, Unreachable)
                     and report.id == number
-                    and not is_foreign(report, main)
+                    and not self.is_foreign(report, main)
                 ):
                     others[number] = node, report
             return reports, unreachable, others
@@ -335,12 +354,12 @@ class TableDriver(Driver, Generic[R]):
         member = next((one for one in self._members if entry and one.id == entry.id), None)
         if action.kind == PRUNE and not member:
             return Pending("the member list no longer has a member of this name")
-        if action.operation != self._rules.operation(action.kind, action.node, self.table):
+        if self._rules.is_outdated(action, self.table):
             return Pending("the member list has changed since the step was planned")
         listed = next((node for node in desired if node.name == action.node), Node(action.node))
         step = Step(action, via, self.responding_node(action.node) or listed, member, self._members)
         outcome = await self._apply_with_retry(step)
-        if isinstance(outcome, Done) or (isinstance(outcome, Pending) and action.kind != PRUNE):
+        if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change and action.kind != PRUNE):
             return await self._verify(step) or outcome
         return outcome
 
@@ -396,6 +415,10 @@ def _separated(answers: Iterable[tuple[Node, Union[R, Unreachable]]]) -> tuple[d
         else:
             reports[node.name] = answer
     return reports, unreachable
+
+
+def _is_partial(outcome: Outcome) -> bool:
+    return isinstance(outcome, Pending) and outcome.is_partial
 
 
 def _hosts(members: Sequence[Member]) -> set[str]:

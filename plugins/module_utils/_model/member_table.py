@@ -10,6 +10,7 @@ from functools import cached_property
 from typing import Mapping, NamedTuple, Optional
 
 from .reasons import Reason, Role
+from .shards import ShardMap
 
 RUNS, SILENT, DEAD, UNSTARTED = "runs", "silent", "dead", "unstarted"
 
@@ -112,6 +113,8 @@ class MemberTable:
     ``joinable``: the responding nodes that would lose nothing by joining.
     ``barred``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
     ``faults``: why the cluster tolerates fewer failures than its size suggests. They block no change.
+    ``in_progress``: describes a change that the members report as unfinished, whether or not a run began it.
+    ``shards``: set if the members are the primaries and replicas of shards. The primaries with slots are the voters.
     ``cluster_id``: set by a driver whose joins can create a cluster, so that the known cluster is not replaced without
     ``policy.allow_new_cluster``. If it is empty, clusters are compared by their member IDs.
     ``established``: False if this is not clearly a cluster yet, such as a lone node without data.
@@ -131,12 +134,16 @@ class MemberTable:
     joinable: frozenset[str] = frozenset()
     barred: Mapping[str, tuple[Reason, str]] = field(default_factory=dict)
     faults: tuple[str, ...] = ()
+    in_progress: str = ""
+    shards: Optional[ShardMap] = None
     cluster_id: Optional[str] = None
     established: bool = True
     note: str = ""
     details: Mapping[str, Details] = field(default_factory=dict, compare=False)
 
     def role_of(self, entry: Entry) -> Role:
+        if self.shards:
+            return Role.REPLICA if self.shards.members[entry.name].primary else Role.PRIMARY
         if not self.needs_leader:
             return Role.MEMBER
         if entry.name == self.leader:
@@ -173,7 +180,9 @@ class MemberTable:
     @property
     def tolerance(self) -> int:
         """The number of further voter failures that the cluster tolerates. Negative if the quorum is lost."""
-        return len(self.running) - self.quorum
+        # A shard also fails with its last copy.
+        replicas = [len(self.shards.synced_replicas_of(name)) for name in self.shards.owners] if self.shards else []
+        return min([len(self.running) - self.quorum, *replicas])
 
 
 def quorum_of(voters: int) -> int:

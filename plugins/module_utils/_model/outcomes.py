@@ -26,11 +26,13 @@ class Pending:
     """The members report that the action is still in progress.
 
     ``progress``: a description of the progress. ``is_change``: whether this call changed the member list.
+    ``is_partial``: one part of a long action is done, and the driver goes on with the next unless it is interrupted.
     """
 
     reason: str
     progress: str = ""
     is_change: bool = False
+    is_partial: bool = False
 
 
 @dataclass(frozen=True)

@@ -28,6 +28,7 @@ class Reason(_Code):
     MISSING = "missing"
     ISLAND = "island"
     REJOIN = "rejoin"
+    REPAIR = "repair"
     NOT_DESIRED = "not_desired"
 
     # Why a node is kept as it is.
@@ -50,6 +51,7 @@ class Reason(_Code):
     MIN_TOLERANCE = "min_tolerance"
     NEW_CLUSTER = "new_cluster"
     NO_ANSWER = "no_answer"
+    NO_CLUSTER = "no_cluster"
     NO_MEMORY = "no_memory"
     NO_QUORUM = "no_quorum"
     NO_SCOPE = "no_scope"
@@ -58,6 +60,7 @@ class Reason(_Code):
     OTHER_MEMBERSHIP = "other_membership"
     OTHER_NAME = "other_name"
     OTHER_VERSION = "other_version"
+    OWNS_SLOTS = "owns_slots"
     PARTIAL = "partial"
     PARTITIONED = "partitioned"
     PAUSED = "paused"
@@ -87,6 +90,13 @@ class Operation(_Code):
     ADD_REPLICA = "add_replica"
     REMOVE = "remove"
     FORGET = "forget"
+    MEET = "meet"
+    ADD_SLOTS = "add_slots"
+    REPLICATE = "replicate"
+    MIGRATE_SLOTS = "migrate_slots"
+    FINISH_MIGRATION = "finish_migration"
+    FAILOVER = "failover"
+    DRAIN = "drain"
 
 
 class Role(_Code):
@@ -96,6 +106,8 @@ class Role(_Code):
     VOTER = "voter"
     LEARNER = "learner"
     MEMBER = "member"
+    PRIMARY = "primary"
+    REPLICA = "replica"
 
 
 class Verdict(_Code):

@@ -131,6 +131,15 @@ class MemberResult(TypedDict):
     raft_index: Optional[int]
 
 
+class ShardResult(TypedDict):
+    """One shard in the result key ``table``. ``slots`` has the first and the last slot of each range."""
+
+    primary: str
+    replicas: List[str]
+    synced_replicas: List[str]
+    slots: List[List[int]]
+
+
 class TableResult(TypedDict):
     """The result key ``table``. ``tolerance`` is the number of further voter failures that the cluster tolerates."""
 
@@ -138,6 +147,7 @@ class TableResult(TypedDict):
     leader: Optional[str]
     quorum: int
     tolerance: int
+    shards: Optional[List[ShardResult]]
     members: List[MemberResult]
 
 

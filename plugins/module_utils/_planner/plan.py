@@ -93,6 +93,8 @@ def _connect_actions(
 def _blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
     if observation.member_table and observation.member_table.blocker:
         yield observation.member_table.blocker
+    if observation.member_table and observation.member_table.in_progress:
+        yield observation.member_table.in_progress
     yield from observation.member_table.faults if observation.member_table else ()
     if not discovery.nodes and (observation.members or not policy.allow_empty):
         yield (

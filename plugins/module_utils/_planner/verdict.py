@@ -37,7 +37,7 @@ def verdicts(
         Verdict.PARTITIONED: answered and _is_partitioned(observation, plan),
         Verdict.NO_QUORUM: is_locked_out or (answered and _lacks_quorum(observation)),
         Verdict.SPLIT: answered and _is_split(discovery, plan),
-        Verdict.CHANGING: under_way or _is_changing(plan),
+        Verdict.CHANGING: under_way or _is_changing(plan, observation),
         Verdict.NOT_WHOLE: not plan.converged
         or _is_partly_unknown(discovery, observation)
         or _lacks_voter(observation),
@@ -64,8 +64,10 @@ def _lacks_voter(observation: Observation) -> bool:
     return table is not None and len(table.running) < len(table.voters)
 
 
-def _is_changing(plan: Plan) -> bool:
+def _is_changing(plan: Plan, observation: Observation) -> bool:
     """Return True if a change is in progress, or an action waits for another one that needs no operator."""
+    if observation.member_table and observation.member_table.in_progress:
+        return True
     reasons = {action.reason for action in plan.refusals}
     progresses = bool(plan.connects or plan.prunes or reasons & _CLEAR_WITH_TIME)
     return bool(reasons & _IN_PROGRESS) or (Reason.CHANGING in reasons and progresses)

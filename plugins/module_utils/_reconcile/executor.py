@@ -94,6 +94,8 @@ class Executor:
 
         def report(action: Action, outcome: Outcome) -> None:
             reported[action] = outcome
+            if isinstance(outcome, Pending) and outcome.is_partial:
+                record.record_progress(outcome.progress)
             log_outcome(action, outcome, now() - start)
 
         try:

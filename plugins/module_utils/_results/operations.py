@@ -28,6 +28,13 @@ _VERBS: dict[str, Verb] = {
     Operation.ADD_REPLICA: Verb("add replicas on", "added replicas on"),
     Operation.REMOVE: Verb("remove", "removed"),
     Operation.FORGET: Verb("forget", "forgot"),
+    Operation.MEET: Verb("meet", "met"),
+    Operation.ADD_SLOTS: Verb("assign the slots, beginning with", "assigned the slots, beginning with"),
+    Operation.REPLICATE: Verb("attach replica", "attached replica"),
+    Operation.MIGRATE_SLOTS: Verb("migrate slots to", "migrated slots to"),
+    Operation.FINISH_MIGRATION: Verb("finish the migration from", "finished the migration from"),
+    Operation.FAILOVER: Verb("fail over to", "failed over to"),
+    Operation.DRAIN: Verb("drain and forget", "drained and forgot"),
 }
 
 

@@ -29,11 +29,13 @@ from .._model.results import (
     OkToStop,
     PlannedAction,
     RunEvent,
+    ShardResult,
     StateSummary,
     Step,
     TableResult,
     VerdictEvent,
 )
+from .._model.shards import ShardMap, slot_ranges
 from .._planner.verdict import verdicts
 from .._rules.base import Rules
 from .._rules.stopping import StopDecision
@@ -103,6 +105,8 @@ class RunRecord:
         self._ok_to_stop: dict[str, OkToStop] = {}
         self._connected: list[Action] = []
         self._pruned: list[Action] = []
+        self._progress = ""
+        self._has_partial_change = False
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self.events = Events(earlier.islands)
         self._verdict_before = earlier.verdict
@@ -114,9 +118,10 @@ class RunRecord:
     def timed(self, phase: str) -> Iterator[None]:
         start = time.monotonic()
         try:
-            with report_waiting(phase, self._emit):
+            with report_waiting(phase, self._emit, lambda: self._progress):
                 yield
         finally:
+            self._progress = ""
             self._timings[phase] = self._timings.get(phase, 0.0) + time.monotonic() - start
 
     def record_plan(self, discovery: Discovery, observation: Observation, plan: Plan, rules: Rules) -> None:
@@ -166,6 +171,10 @@ class RunRecord:
         self.rounds = number
         self._under_way = False  # the new round plans it again
 
+    def record_progress(self, progress: str) -> None:
+        """Record that a part of a long action is done. That is a change, even if the action does not finish."""
+        self._progress, self._has_partial_change = progress, True
+
     def record_outcomes(self, outcomes: Mapping[Action, Outcome]) -> None:
         """Record the outcomes of the actions of a stage that were started."""
         self.events.record_outcomes(outcomes)
@@ -204,7 +213,7 @@ class RunRecord:
 
     @property
     def changed(self) -> bool:
-        return bool(self._connected or self._pruned)
+        return bool(self._connected or self._pruned or self._has_partial_change)
 
     @property
     def changed_clause(self) -> str:
@@ -255,7 +264,7 @@ class RunRecord:
         plan = self._plan or Plan()
         actions = self._predicted or Plan((*self._connected, *self._pruned))
         return {
-            "changed": bool(actions.connects or actions.prunes),
+            "changed": bool(actions.connects or actions.prunes or self._has_partial_change),
             **self._common_result(plan),
             "connected": [_link(action) for action in actions.connects],
             "pruned": [_link(action) for action in actions.prunes],
@@ -437,8 +446,23 @@ def _table(table: Optional[MemberTable]) -> Optional[TableResult]:
         "leader": table.leader,
         "quorum": table.quorum,
         "tolerance": table.tolerance,
+        "shards": _shards(table.shards) if table.shards else None,
         "members": [_member(entry, table) for entry in table.entries],
     }
+
+
+def _shards(shards: ShardMap) -> list[ShardResult]:
+    """Return the shards that have slots, in the order of their lowest slots."""
+    found: list[ShardResult] = [
+        {
+            "primary": name,
+            "replicas": sorted(shards.replicas_of(name)),
+            "synced_replicas": sorted(shards.synced_replicas_of(name)),
+            "slots": [list(bounds) for bounds in slot_ranges(shards.members[name].slots)],
+        }
+        for name in shards.owners
+    ]
+    return sorted(found, key=lambda shard: shard["slots"])
 
 
 def _member(entry: Entry, table: MemberTable) -> MemberResult:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import contextmanager
-from typing import Iterator, Optional
+from typing import Callable, Iterator, Optional
 
 from .._model.plan import CONNECT, PRUNE
 from .events import Emit, run_event, with_time
@@ -27,8 +27,11 @@ _REASONS = {
 
 
 @contextmanager
-def report_waiting(phase: str, emit: Optional[Emit]) -> Iterator[None]:
-    """Emit a ``waiting`` event after FIRST_REPORT_DELAY, and repeat it while the phase lasts."""
+def report_waiting(phase: str, emit: Optional[Emit], progress: Callable[[], str] = str) -> Iterator[None]:
+    """Emit a ``waiting`` event after FIRST_REPORT_DELAY, and repeat it while the phase lasts.
+
+    :param progress: returns how far the phase has come, if that is known.
+    """
     if not emit:
         yield
         return
@@ -38,7 +41,7 @@ def report_waiting(phase: str, emit: Optional[Emit]) -> Iterator[None]:
 
     def remind() -> None:
         nonlocal timer
-        reason = f"{_REASONS[phase]} ({loop.time() - began:.0f} s)"
+        reason = f"{': '.join(filter(None, (_REASONS[phase], progress())))} ({loop.time() - began:.0f} s)"
         emit(with_time(run_event("waiting", None, reason)))
         timer = loop.call_later(_REPEAT_INTERVAL, remind)
 

@@ -198,7 +198,8 @@ class ClusterSnapshot(Generic[R]):
 
     def views(self, table: MemberTable) -> dict[str, View]:
         """Derive the views that results show from the members' lists. A learner counts as down until it is promoted."""
-        down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED) or not entry.voter)
+        learners = {entry.name for entry in table.entries if not entry.voter and not table.shards}
+        down = frozenset(entry.name for entry in table.entries if entry.state in (DEAD, UNSTARTED)) | learners
         views = {}
         for report in self.responding.values():
             name = self.names[report.id]

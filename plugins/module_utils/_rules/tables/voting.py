@@ -187,6 +187,10 @@ class VotingRules(Rules):
             return Operation.ADD_LEARNER
         return Operation.UPDATE_PEER_URL if entry.voter and entry.peer_problem else Operation.PROMOTE
 
+    def is_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
+        """Return True if the node of a planned action needs another operation by now."""
+        return action.operation != self.operation(action.kind, action.node, table)
+
     def stages(self, actions: Sequence[Action]) -> tuple[Stage, ...]:
         """Return one stage for each change, with the removals first."""
         prunes = [(action,) for action in actions if action.kind == PRUNE]

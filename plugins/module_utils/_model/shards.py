@@ -1,0 +1,128 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The shards of a cluster that divides its keys into hash slots: primaries, replicas and slot migrations.
+
+A set of slots is an integer in which bit N stands for slot N, so union, intersection and comparison are cheap.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Iterable, Mapping, NamedTuple, Optional
+
+SLOT_COUNT = 16384
+ALL_SLOTS = (1 << SLOT_COUNT) - 1
+_MAX_RANGES = 4
+
+
+def slot_set(ranges: Iterable[tuple[int, int]]) -> int:
+    """Return the set of the slots in these inclusive ranges."""
+    slots = 0
+    for first, last in ranges:
+        slots |= (1 << last + 1) - (1 << first)
+    return slots
+
+
+def slot_ranges(slots: int) -> list[tuple[int, int]]:
+    """Return a set of slots as ascending, inclusive ranges."""
+    return [(run.start(), run.end() - 1) for run in re.finditer("1+", f"{slots:b}"[::-1])]
+
+
+def slot_list(slots: int) -> list[int]:
+    return [slot for first, last in slot_ranges(slots) for slot in range(first, last + 1)]
+
+
+def slot_count(slots: int) -> int:
+    return f"{slots:b}".count("1")
+
+
+def highest_slots(slots: int, count: int) -> int:
+    """Return the ``count`` slots with the highest numbers, or all slots if there are fewer."""
+    numbers = slot_list(slots)
+    if count >= len(numbers):
+        return slots
+    return slots >> numbers[-count] << numbers[-count] if count > 0 else 0
+
+
+def range_names(slots: int) -> list[str]:
+    """Return the ranges as Redis writes them, such as ``0-5460`` and ``7000``."""
+    return [str(first) if first == last else f"{first}-{last}" for first, last in slot_ranges(slots)]
+
+
+def slots_text(slots: int) -> str:
+    """Describe a set of slots for a message."""
+    names = range_names(slots)
+    more = f" and {len(names) - _MAX_RANGES} more ranges" if len(names) > _MAX_RANGES else ""
+    return f"{'slot' if slot_count(slots) == 1 else 'slots'} {', '.join(names[:_MAX_RANGES])}{more}"
+
+
+class ShardMember(NamedTuple):
+    """One member's place in the shards. Other members are referred to by their names in plans.
+
+    ``host``: its machine, so that a primary and its replicas can be kept apart.
+    ``slots``: the slots that it claims. For a member that does not respond, those that any other member gives it.
+    ``primary``: the member that it replicates, or None for a primary.
+    ``is_synced``: it is a replica whose link to its primary is up.
+    ``heir``: for a primary, the running replica that has its data and is best placed to take over.
+    """
+
+    host: str = ""
+    slots: int = 0
+    primary: Optional[str] = None
+    has_keys: bool = False
+    is_synced: bool = False
+    heir: Optional[str] = None
+
+    @property
+    def is_empty_primary(self) -> bool:
+        return not (self.primary or self.slots or self.has_keys)
+
+
+class Migration(NamedTuple):
+    """The slots that an interrupted run left open. ``target`` may no longer be a running primary."""
+
+    source: str
+    target: str
+    slots: int
+
+
+@dataclass(frozen=True)
+class ShardMap:
+    """The shards of one cluster.
+
+    ``desired``: the nodes that the source lists, in any state.
+    ``hosts``: the machine of each node that may join.
+    ``uncovered``: the slots that no running primary claims. ``unassigned``: those of them that have no owner at all.
+    ``cut_off``: the running members that another running member does not reach, and that a new introduction may help.
+    ``resharding``: describes a slot migration that something else is performing.
+    ``unsettled``: describes what the members have yet to agree on by gossip.
+    """
+
+    members: Mapping[str, ShardMember]
+    desired: frozenset[str] = frozenset()
+    hosts: Mapping[str, str] = field(default_factory=dict)
+    uncovered: int = 0
+    unassigned: int = 0
+    cut_off: tuple[str, ...] = ()
+    interrupted: Optional[Migration] = None
+    resharding: str = ""
+    unsettled: str = ""
+
+    @cached_property
+    def owners(self) -> Mapping[str, int]:
+        """The number of slots of each primary that has any."""
+        return {name: slot_count(member.slots) for name, member in self.members.items() if member.slots}
+
+    @property
+    def is_forming(self) -> bool:
+        """Whether this is a new cluster: it has slots without an owner, and no keys."""
+        return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
+
+    def replicas_of(self, primary: str) -> list[str]:
+        return [name for name, member in self.members.items() if member.primary == primary]
+
+    def synced_replicas_of(self, primary: str) -> list[str]:
+        return [name for name in self.replicas_of(primary) if self.members[name].is_synced]
