@@ -84,7 +84,7 @@ def test_internal_plugin_is_marked_as_internal(file: Path) -> None:
     documented = yaml.safe_load(_documentation(file)["DOCUMENTATION"])
     is_for_users = f"`{file.stem}`" in content
     assert documented["short_description"].startswith("Internal - ") is not is_for_users
-    assert is_for_users or "It may change in any release." in documented["description"][0]
+    assert is_for_users or "may change in any release" in documented["description"][0]
 
 
 def _without_sample(returned: Mapping[str, Any], path: str) -> Iterator[str]:

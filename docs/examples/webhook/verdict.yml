@@ -9,7 +9,7 @@
     method: POST
     body_format: json
     body:
-      text: "{{ inventory_hostname }}: {{ converge_event.after }}, it was {{ converge_event.before }}"
+      text: "{{ inventory_hostname }}: {{ converge_event.after }} (was {{ converge_event.before }})"
       unreachable: "{{ converge_result.unreachable_nodes.keys() | list }}"
     status_code: [200, 201, 202, 204]
   register: response
