@@ -33,7 +33,9 @@ options:
   node:
     description: For V(read) and V(table). See O(selfheal.cluster.membership_info#module:node).
     type: str
-  data: For V(next). The options of the topology and the log of its steps so far.
+  data:
+    description: For V(next). The options of the topology and the log of its steps so far.
+    type: dict
   allow:
     description: For V(check). The verdicts to accept in addition to V(whole).
     type: list
