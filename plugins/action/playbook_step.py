@@ -17,9 +17,9 @@ from ..module_utils._results.findings import without_findings
 from ..modules import membership, membership_info
 from ..plugin_utils._execution.fleet import Fleet
 from ..plugin_utils._execution.role_options import RoleOptions
-from ..plugin_utils._execution.task_file_options import step_for
+from ..plugin_utils._execution.task_file_options import next_step_from_options
 from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, warn_of_typos
-from ..plugin_utils._report.host_outcomes import custom_stats, failure_of, host_result, host_results
+from ..plugin_utils._report.host_outcomes import custom_stats, failed_task_result, host_result, host_results
 from ..plugin_utils._report.terminal import show_check, show_diffs, show_table
 from ..plugin_utils._report.topology_result import parse_result
 from ..plugin_utils._report.writing import FILES_SPEC
@@ -48,19 +48,19 @@ class ActionModule(ActionBase):
         if self._task.args.get("step") == "next":  # validation would copy the whole log of steps
             return {
                 "changed": False,
-                **step_for(**self._task.args["data"], is_reported="__playbook_step" in (task_vars or {})),
+                **next_step_from_options(**self._task.args["data"], is_reported="__playbook_step" in (task_vars or {})),
             }
-        return {"changed": False, **self._step(self.validate_argument_spec(_SPEC)[1], task_vars or {})}
+        return {"changed": False, **self._run_step(self.validate_argument_spec(_SPEC)[1], task_vars or {})}
 
-    def _step(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _run_step(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
         def resolve(name: str) -> Any:
             return self._templar.template(variables.get(name))
 
         step = options["step"]
         if step in _COMMANDS:
-            return self._run_all(options, variables)
+            return self._run_all_topologies(options, variables)
         if step in ("table", "check"):
-            return self._report(options, variables)
+            return self._report_topologies(options, variables)
         if step == "stats":
             own = host_result(variables["inventory_hostname"], variables)
             return {"ansible_stats": custom_stats([own] if own else [])}
@@ -69,7 +69,7 @@ class ActionModule(ActionBase):
         problem = RoleOptions(variables, resolve).problem(needs_fork=True)
         return {"failed": True, "msg": problem} if problem else {}
 
-    def _run_all(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _run_all_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
         fleet = Fleet(self._task, variables, self._templar, _COMMANDS[options["step"]])
         try:
             fleet.run(self._loader.get_basedir(), options["together"], options["node"])
@@ -92,14 +92,14 @@ class ActionModule(ActionBase):
             **({"warnings": warnings} if warnings else {}),
         }
 
-    def _report(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _report_topologies(self, options: Mapping[str, Any], variables: Mapping[str, Any]) -> Mapping[str, Any]:
         """Print all topologies if this is the first host of the play, and fail this host if its topology failed.
 
         With ``run_once`` the task would fail all hosts or none.
         """
         host, is_check = variables["inventory_hostname"], options["step"] == "check"
         own = host_result(host, variables)
-        failure = failure_of(own, options["allow"] if is_check else None) if own else {}
+        failure = failed_task_result(own, options["allow"] if is_check else None) if own else {}
         if host != variables["ansible_play_hosts_all"][0]:
             return failure
         results = host_results(variables["groups"].get("topologies", ()), variables["hostvars"])

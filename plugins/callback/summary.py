@@ -32,7 +32,7 @@ from ansible.utils.display import Display
 from ..module_utils._private_api import print_only_warnings
 
 _PRINTED_WITH_V = ("display_skipped_hosts",)
-_SHOWN = "shown"
+_ALREADY_SHOWN_KEY = "shown"
 """The result key that marks a failure whose cause the task has already printed."""
 
 
@@ -68,11 +68,11 @@ class CallbackModule(Default):
         self._display_ok(result, super().v2_runner_item_on_ok)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
-        if not (self._is_quiet and result.result.get(_SHOWN)):
+        if not (self._is_quiet and result.result.get(_ALREADY_SHOWN_KEY)):
             super().v2_runner_on_failed(result, ignore_errors)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
-        if not (self._is_quiet and result.result.get(_SHOWN)):
+        if not (self._is_quiet and result.result.get(_ALREADY_SHOWN_KEY)):
             super().v2_runner_on_unreachable(result)
 
     def v2_playbook_on_stats(self, stats: Any) -> None:

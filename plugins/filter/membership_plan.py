@@ -19,8 +19,8 @@ from ..module_utils._model.observation import Observation, Unreachable, View
 from ..module_utils._model.plan import KEEP, Plan
 from ..module_utils._model.policy import Policy
 from ..module_utils._planner.plan import plan
-from ..module_utils._results.discovery_data import discovery_of
-from ..module_utils._rules.declared import DeclaredFacts, rules_of
+from ..module_utils._results.discovery_data import discovery_from_result
+from ..module_utils._rules.declared import DeclaredFacts, rules_from_facts
 from ..plugin_utils._inventory.source_options import PluginError, validate_options
 
 _FACTS_SPEC = {fact.name: {"type": "bool", "default": False} for fact in fields(DeclaredFacts)}
@@ -42,29 +42,31 @@ def membership_plan(
 ) -> dict[str, Any]:
     """Return the connects, prunes and refusals that would reconcile a cluster. See membership_plan.yml."""
     try:
-        discovery = discovery_of(desired, authoritative)
+        discovery = discovery_from_result(desired, authoritative)
         config = {"node_basename": node_basename, "include_not_ready": include_not_ready}
         # The strategy is unknown here. Only DNS strategies return ``answers``, and most of them may omit live nodes.
         may_omit_live_nodes = bool(discovery.answers)
         checked_policy = policy_of(
-            validate_options(topology, POLICY_SPEC, _mapping("policy", policy)), config, may_omit_live_nodes
+            validate_options(topology, POLICY_SPEC, _require_mapping("policy", policy)), config, may_omit_live_nodes
         )
         # The caller's nodes may have names of any form, such as URLs.
         if not any("/" in name for name in discovery.names):
             check_protect(checked_policy.protect)
         for warning in policy_warnings(checked_policy, "the filter membership_plan"):
             Display().warning(f"topology {topology!r}: {warning}")
-        return _result(
+        return _plan_as_dict(
             plan(
                 _require_not_failed(discovery),
-                _observation(
+                _build_observation(
                     _names_by_observer("views", views),
                     _names_by_observer("down", down),
                     _names_by_observer("holds", holds),
-                    _mapping("unreachable", unreachable),
+                    _require_mapping("unreachable", unreachable),
                 ),
                 checked_policy,
-                rules_of(DeclaredFacts(**validate_options(topology, _FACTS_SPEC, _mapping("facts", facts)))),
+                rules_from_facts(
+                    DeclaredFacts(**validate_options(topology, _FACTS_SPEC, _require_mapping("facts", facts)))
+                ),
                 _earlier_discoveries(discovery, checked_policy, confirmed),
             )
         )
@@ -81,7 +83,7 @@ def _require_not_failed(discovery: Discovery) -> Discovery:
     return discovery
 
 
-def _observation(
+def _build_observation(
     views: Mapping[str, frozenset[str]],
     down: Mapping[str, frozenset[str]],
     holds: Mapping[str, frozenset[str]],
@@ -106,7 +108,7 @@ def _observation(
 
 def _names_by_observer(argument: str, value: Any) -> dict[str, frozenset[str]]:
     """Validate an argument that maps each observer to a list of names, and return the lists as sets."""
-    given = _mapping(argument, value)
+    given = _require_mapping(argument, value)
     for observer, names in given.items():
         if not isinstance(names, (list, tuple)) or not all(isinstance(name, str) for name in names):
             raise ValueError(f"{argument}[{observer!r}] is not a list of names")
@@ -121,7 +123,7 @@ def _earlier_discoveries(discovery: Discovery, policy: Policy, confirmed: Any) -
     return (discovery,) * min(count - 1, policy.confirmations)
 
 
-def _mapping(argument: str, value: Any) -> Mapping[str, Any]:
+def _require_mapping(argument: str, value: Any) -> Mapping[str, Any]:
     if value is None:
         return {}
     if not isinstance(value, Mapping):
@@ -129,7 +131,7 @@ def _mapping(argument: str, value: Any) -> Mapping[str, Any]:
     return value
 
 
-def _result(planned: Plan) -> dict[str, Any]:
+def _plan_as_dict(planned: Plan) -> dict[str, Any]:
     def lines(*keys: str, of: Any) -> list[dict[str, Any]]:
         return [{**{key: getattr(action, key) for key in keys}, "reason": action.reason.value} for action in of]
 

@@ -12,10 +12,10 @@ from ansible import context
 from ansible.errors import AnsibleFilterError
 from jinja2 import pass_context
 
-from ..plugin_utils._report.host_outcomes import failure_of, host_results
+from ..plugin_utils._report.host_outcomes import failed_task_result, host_results
 
-_YAML = (".yml", ".yaml")
-_HINT = (
+_YAML_SUFFIXES = (".yml", ".yaml")
+_INVENTORY_HINT = (
     "Pass a file that ends in .cluster.yml with -i, for example 'ansible-playbook -i app.cluster.yml"
     " selfheal.cluster.converge'. If you did, see the errors above."
 )
@@ -32,10 +32,10 @@ def play_hosts(variables: Any, play: str, allow: list[str] | None = None) -> lis
             raise AnsibleFilterError(problem)
     elif "hostvars" in variables:  # hostvars is missing before the first play, and in a syntax check
         results = host_results([name for name in topologies if name in within_limit], variables["hostvars"])
-        failing = [one.topology for one in results if failure_of(one, allow)]
+        failing = [one.topology for one in results if failed_task_result(one, allow)]
         # A new status page counts as a change of the host that writes it, so prefer a host that has changed.
         changed_first = sorted(results, key=lambda one: not (one.connected or one.pruned))
-        others = [one.topology for one in changed_first if not failure_of(one, allow)]
+        others = [one.topology for one in changed_first if not failed_task_result(one, allow)]
         # Ansible ends the playbook when all hosts of a play fail, so a host that does not fail prints the report.
         return [*others[:1], *failing] or ["topologies"]
     return ["topologies"]
@@ -49,9 +49,12 @@ def why_no_topologies(topologies: list[str], sources: list[str], limit: str | No
     absent = f"{', '.join(missing)} {'does' if len(missing) == 1 else 'do'} not exist"
     if not topologies:
         where = f"; {absent}" if missing else ""
-        if any(str(source).lower().endswith(_YAML) and not str(source).endswith(_YAML) for source in sources):
+        if any(
+            str(source).lower().endswith(_YAML_SUFFIXES) and not str(source).endswith(_YAML_SUFFIXES)
+            for source in sources
+        ):
             where += "; Ansible reads an inventory only if its suffix .yml is lower case"
-        return f"The inventory has no topologies, so there is nothing to do{where}. {_HINT}"
+        return f"The inventory has no topologies, so there is nothing to do{where}. {_INVENTORY_HINT}"
     if missing:
         return f"The inventory {absent}."
     if limit and not set(topologies).intersection(inside):

@@ -11,7 +11,13 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 
 from ..plugin_utils._inventory.source_options import PluginError, without_tags
-from ..plugin_utils._schedule.kubernetes_objects import check_roles, checksum_of, cron_of, roles_of, topologies_of
+from ..plugin_utils._schedule.kubernetes_objects import (
+    check_roles,
+    content_checksum,
+    cron_expression,
+    parse_topologies,
+    required_rbac_rules,
+)
 
 
 def schedule_kubernetes(
@@ -26,23 +32,23 @@ def schedule_kubernetes(
 ) -> dict[str, Any]:
     """Return the cron expression, file contents, RBAC rules and checksum of a schedule. See schedule_kubernetes.yml."""
     try:
-        files = {os.path.basename(path): _read(path) for path in without_tags(paths)}
-        topologies = topologies_of(files)
+        files = {os.path.basename(path): _read_text_file(path) for path in without_tags(paths)}
+        topologies = parse_topologies(files)
         return {
-            "cron": None if loop else cron_of(interval),
+            "cron": None if loop else cron_expression(interval),
             "files": files,
             "topologies": sum(len(found) for found in topologies.values()),
-            "roles": roles_of(topologies, namespace, loop, watch)
+            "roles": required_rbac_rules(topologies, namespace, loop, watch)
             if roles is None
             else check_roles(without_tags(roles)),
-            "checksum": checksum_of(files, without_tags(secrets or {}), f"{namespace}/{name}"),
+            "checksum": content_checksum(files, without_tags(secrets or {}), f"{namespace}/{name}"),
         }
     except (OSError, PluginError) as error:
         problem = str(error)
     raise AnsibleFilterError(f"schedule {str(name)!r}: {problem}")
 
 
-def _read(path: str) -> str:
+def _read_text_file(path: str) -> str:
     """Return the text of a file.
 
     :raises PluginError: the file is not valid UTF-8.

@@ -11,12 +11,12 @@ from typing import AbstractSet, Any, Callable, Mapping, NamedTuple, NoReturn, Op
 from ansible.module_utils.basic import AnsibleModule
 
 from ._io.secrets import MASK, mask
-from ._model.endpoints import has_credentials, with_whole_passwords
+from ._model.endpoints import has_credentials, rejoin_split_passwords
 from ._model.errors import ClusterError, FailedWithResult, MissingLibraryError
 from ._model.results import ModuleResult
 from ._model.suggestions import unknown_options
 from ._private_api import verbosity_of
-from ._reconcile.debug_log import capture
+from ._reconcile.debug_log import capture_log
 from ._results.findings import REPORTED_VARIABLE, without_findings
 
 DEBUG_VERBOSITY = 3
@@ -65,14 +65,14 @@ class CommandResult(NamedTuple):
 def execute(command: Command, request: Request) -> CommandResult:
     """Run the command. It never raises: a failure is in the result."""
     if request.verbosity < DEBUG_VERBOSITY:
-        return _result_of(command, request)
-    with capture(request.topology, request.masked) as captured:
-        result = _result_of(command, request)
+        return _run_catching_errors(command, request)
+    with capture_log(request.topology, request.masked) as captured:
+        result = _run_catching_errors(command, request)
     values, warnings = result.returned
     return result._replace(returned=ModuleResult({**values, "debug_log": captured.lines()}, warnings))
 
 
-def _result_of(command: Command, request: Request) -> CommandResult:
+def _run_catching_errors(command: Command, request: Request) -> CommandResult:
     try:
         return CommandResult(command.run(request))
     except FailedWithResult as error:
@@ -87,7 +87,7 @@ def _result_of(command: Command, request: Request) -> CommandResult:
         return CommandResult(ModuleResult({}), f"unexpected {type(error).__name__}: {error}")
 
 
-def hints_for(spec: Mapping[str, Any], given: Mapping[str, Any]) -> str:
+def unknown_option_hints(spec: Mapping[str, Any], given: Mapping[str, Any]) -> str:
     """Return the "did you mean" hints for all options that the spec lacks, as a suffix for a message."""
     return "".join(hint for _option, hint in unknown_options(spec, given))
 
@@ -101,7 +101,7 @@ def _without_credentials(value: Any) -> Any:
             found["peer_addresses"] = {name: _without_credentials(one) for name, one in by_node.items()}
         return {**value, **found}
     if isinstance(value, list):
-        return [_without_credentials(item) for item in with_whole_passwords(value)]
+        return [_without_credentials(item) for item in rejoin_split_passwords(value)]
     return MASK if isinstance(value, str) and has_credentials(value) else value
 
 
@@ -116,7 +116,9 @@ class ClusterModule(AnsibleModule):
         # Ansible may return the arguments with the failure.
         self.params = _without_credentials(self.params)
         # Unknown options fail the module in Ansible's own checks, so this is the only place that can add hints.
-        super().fail_json(self.request.failure(f"{msg}{hints_for(self.argument_spec, self.params)}"), **kwargs)
+        super().fail_json(
+            self.request.failure(f"{msg}{unknown_option_hints(self.argument_spec, self.params)}"), **kwargs
+        )
 
 
 def run(command: Command) -> NoReturn:

@@ -188,7 +188,7 @@ from ..module_utils._model.nodes import FAILED, PARTIAL
 from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, Request, run
 from ..module_utils._reconcile.debug_log import log_discovery, log_duration
-from ..module_utils._results.discovery_data import listing_of
+from ..module_utils._results.discovery_data import discovery_to_result
 from ..module_utils._strategies.registry import discover
 
 
@@ -197,7 +197,7 @@ def run_module(request: Request) -> ModuleResult:
     with log_duration("discover"):
         discovery = discover(source, request.params["attempt"])
     log_discovery(discovery)
-    result = listing_of(discovery)
+    result = discovery_to_result(discovery)
     reasons = "; ".join(result["reasons"])
     if result["status"] == FAILED:
         raise FailedWithResult(f"the discovery failed: {reasons}", result)

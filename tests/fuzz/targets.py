@@ -109,7 +109,7 @@ def gossip_encrypted(data: bytes) -> bool:
 def _names_a_node(read: packet.PacketParser, data: bytes) -> bool:
     try:
         read(data)
-    except packet.UnreadableError:
+    except packet.UnreadablePacketError:
         return False
     return True
 
@@ -120,7 +120,7 @@ def dns_answer(data: bytes) -> bool:
 
 def _answers(query: dns.message.Message, data: bytes) -> bool:
     try:
-        answer = resolver.interpret(parse_response(query, data))
+        answer = resolver.interpret_response(parse_response(query, data))
     except nameservers.NameserverError:
         return False
     if not isinstance(answer, resolver.RecordsAnswer):
@@ -147,7 +147,7 @@ def kubernetes_endpoints(data: bytes) -> bool:
 def _kubernetes(lookup: str, data: bytes) -> bool:
     payload = _json(data)
     try:
-        items, _token = resources.page_of(payload, resources.RESOURCES[lookup])
+        items, _token = resources.parse_list_page(payload, resources.RESOURCES[lookup])
     except ClusterError:
         return False
     for mode in ("ip", "dns", "hostname"):

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import page
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import render_page
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.ansible.command import Ansible, Run
@@ -246,7 +246,7 @@ MESHES = {
 def test_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium: Open, tmp_path: Path) -> None:
     readings = [parse_result(f"{name}{HOSTILE if name == 'hostile' else ''}", given) for name, given in MESHES.items()]
     file = tmp_path / "page.html"
-    file.write_text(page(readings, HOSTILE, TIME))
+    file.write_text(render_page(readings, HOSTILE, TIME))
     colours = set()
     for width in (360, 1280):
         for dark in (False, True):

@@ -44,7 +44,7 @@ class NameServer:
     def __init__(self, directory: Path, address: str) -> None:
         self.directory = directory
         self.address = address
-        self.port = _free_port(address)
+        self.port = _find_free_port(address)
         self._serial = 0
         self._process: subprocess.Popen[bytes] | None = None
 
@@ -67,9 +67,9 @@ class NameServer:
             env=_ENVIRONMENT,
         )
         deadline = time.monotonic() + START_TIMEOUT
-        while self._control("zone-status", ZONE).returncode:
+        while self._run_knotc("zone-status", ZONE).returncode:
             if self._process.poll() is not None or time.monotonic() > deadline:
-                raise RuntimeError(f"knotd did not start: {self._log()}")
+                raise RuntimeError(f"knotd did not start: {self._read_log()}")
             time.sleep(0.05)
 
     def publish(self, addresses: Sequence[str]) -> None:
@@ -78,7 +78,7 @@ class NameServer:
         :raises RuntimeError: the server rejected the zone.
         """
         self._write_zone(addresses)
-        reloaded = self._control("--blocking", "zone-reload", ZONE)
+        reloaded = self._run_knotc("--blocking", "zone-reload", ZONE)
         if reloaded.returncode:
             raise RuntimeError(f"knotc zone-reload: {reloaded.stdout.decode()}{reloaded.stderr.decode()}")
 
@@ -94,17 +94,17 @@ class NameServer:
         lines += [f"{self.query}. 0 A {address}" for address in addresses]
         (self.directory / "zone").write_text("\n".join(lines) + "\n")
 
-    def _control(self, *arguments: str) -> subprocess.CompletedProcess[bytes]:
+    def _run_knotc(self, *arguments: str) -> subprocess.CompletedProcess[bytes]:
         command = ["knotc", "--socket", str(self.directory / "knot.sock"), *arguments]
         return subprocess.run(command, check=False, capture_output=True, env=_ENVIRONMENT)
 
-    def _log(self) -> str:
+    def _read_log(self) -> str:
         with contextlib.suppress(OSError):
             return (self.directory / "knot.log").read_text()
         return "it left no log"
 
 
-def _free_port(address: str) -> int:
+def _find_free_port(address: str) -> int:
     """Return a port that is free for both UDP and TCP, since a DNS server listens on both."""
     while True:
         with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:

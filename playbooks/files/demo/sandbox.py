@@ -32,8 +32,8 @@ from typing import IO, Any, Callable, cast
 from nameserver import NameServer
 from node import Node
 
-NODES = 5
-ADDRESSES = NODES + 1
+NODE_COUNT = 5
+ADDRESS_COUNT = NODE_COUNT + 1
 LIFETIME = 300.0
 START_TIMEOUT = 60.0
 BASENAME = "app"
@@ -44,7 +44,7 @@ class Sandbox:
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
-        self.block, self.port = _free_block()
+        self.block, self.port = _find_free_network()
         self.nodes: dict[str, Node] = {}
         Node.write_cookie(directory)
         self.nameserver = NameServer(directory, f"{self.block}.1")
@@ -52,8 +52,8 @@ class Sandbox:
     def start(self) -> dict[str, Any]:
         """Start the nodes and the DNS server, and return the settings that a topology needs to reach them."""
         self.nameserver.start()
-        for _node in range(NODES):
-            self._launch()
+        for _node in range(NODE_COUNT):
+            self._launch_node()
         for node in self.nodes.values():
             node.wait_ready(START_TIMEOUT)
         self.publish(*self.nodes)
@@ -69,7 +69,7 @@ class Sandbox:
         }
 
     def start_node(self) -> str:
-        node = self._launch()
+        node = self._launch_node()
         node.wait_ready(START_TIMEOUT)
         return node.name
 
@@ -84,7 +84,7 @@ class Sandbox:
             node.stop()
         self.nameserver.stop()
 
-    def _launch(self) -> Node:
+    def _launch_node(self) -> Node:
         address = f"{self.block}.{len(self.nodes) + 1}"
         node = Node(f"{BASENAME}@{address}", address, self.port, self.directory)
         self.nodes[node.name] = node
@@ -126,7 +126,7 @@ def supervise(playbook: int, directory: Path) -> None:
                     return
 
 
-def start() -> None:
+def start_supervisor() -> None:
     """Start the supervisor, and print the sandbox settings or the error that it reports."""
     playbook = os.pidfd_open(_playbook_pid())
     directory = tempfile.mkdtemp(prefix="selfheal-demo-")
@@ -145,7 +145,7 @@ def start() -> None:
     print(report, end="")
 
 
-def send(directory: str, verb: str, *arguments: str) -> None:
+def send_command(directory: str, verb: str, *arguments: str) -> None:
     # The absolute path may be too long for a Unix socket address, so use a relative path.
     try:
         os.chdir(directory)
@@ -198,14 +198,14 @@ def _playbook_pid() -> int:
     return found
 
 
-def _free_block() -> tuple[str, int]:
+def _find_free_network() -> tuple[str, int]:
     """Return the first three bytes of a loopback network, and a port that is free on all the demo's addresses in it."""
     for last in range(1, 255):
         block = f"127.77.{last}"
         with contextlib.ExitStack() as stack:
             try:
                 port = 0
-                for index in range(1, ADDRESSES + 1):
+                for index in range(1, ADDRESS_COUNT + 1):
                     probe = stack.enter_context(socket.socket())
                     probe.bind((f"{block}.{index}", port))
                     port = probe.getsockname()[1]
@@ -217,10 +217,10 @@ def _free_block() -> tuple[str, int]:
 
 if __name__ == "__main__":
     if sys.argv[1:2] == ["start"]:
-        start()
+        start_supervisor()
     elif sys.argv[1:2] == ["supervise"]:
         supervise(int(sys.argv[2]), Path(sys.argv[3]))
     elif sys.argv[1:2] == ["send"]:
-        send(*sys.argv[2:])
+        send_command(*sys.argv[2:])
     else:
         sys.exit(__doc__)

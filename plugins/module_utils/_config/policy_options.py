@@ -36,7 +36,7 @@ POLICY_SPEC: Spec = {
     "silent_is_dead": {"type": "bool", "default": False},
 }
 _MAX_PRUNE = re.compile(r"[0-9]{1,9}|(?:100|[0-9]{1,2})%")
-_RANGES = (
+_VALID_RANGES = (
     ("confirmations", 1, 100),
     ("min_nodes", 0, 10**6),
     ("min_tolerance", 0, 1000),
@@ -45,7 +45,7 @@ _MAX_DURATIONS = {"absent_for": 7 * SECONDS_PER_DAY, "confirmation_interval": SE
 _DRIVER_SPECIFIC = ("accept_loss", "allow_new_cluster", "drain", "min_tolerance", "silent_is_dead")
 _WILDCARD = re.compile(r"[*?]|\[!?[^\[\]]+\]")
 # The etcd driver distinguishes members of the same name as "name (id)", and patterns are split at that space.
-_NAME = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")
+_NODE_NAME_PATTERN = re.compile(r"(?:[\w.-]+@)?[\w.:%-]+|\(\w+\)")
 _DEFAULT_ABSENCE_LIVE = 300.0
 """The default seconds for which a live member must be absent from a source that may omit live members."""
 _DEFAULT_ABSENCE_TABLE = 600.0
@@ -72,7 +72,7 @@ def policy_of(
     max_prune = str(values.get("max_prune", Policy.max_prune)).strip()
     if not _MAX_PRUNE.fullmatch(max_prune):
         raise OptionError("policy.max_prune", f"{max_prune!r} is neither a count nor a percentage such as '34%'")
-    for key, minimum, maximum in _RANGES:
+    for key, minimum, maximum in _VALID_RANGES:
         if not minimum <= values.get(key, minimum) <= maximum:
             raise OptionError(f"policy.{key}", f"{values[key]!r} is not between {minimum} and {maximum}")
     scope = values.get("scope")
@@ -117,7 +117,7 @@ def check_protect(patterns: Iterable[str]) -> None:
 def _why_matches_nothing(pattern: str) -> Optional[str]:
     loose = loose_name(pattern)
     example = _WILDCARD.sub("x", loose)
-    if not _NAME.fullmatch(example):
+    if not _NODE_NAME_PATTERN.fullmatch(example):
         return "does not have the form of a name"
     return why_not_a_host(loose.rpartition("@")[2]) if example == loose else None
 

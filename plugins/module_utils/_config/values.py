@@ -11,12 +11,12 @@ from datetime import datetime, timedelta, timezone, tzinfo
 from itertools import groupby
 from typing import Any, Iterable, Optional
 
-from .._model.endpoints import with_whole_passwords
+from .._model.endpoints import rejoin_split_passwords
 from .._model.errors import OptionError
 
 _MINUTE, _HOUR, _DAY = 60, 3600, 86400
 # The units of Go's time.ParseDuration and of systemd.time(7), which also defines the length of a month and a year.
-_UNITS = {
+_SECONDS_PER_UNIT = {
     **dict.fromkeys(("ns", "nsec"), 1e-9),
     **dict.fromkeys(("us", "usec", "\u00b5s", "\u03bcs"), 1e-6),
     **dict.fromkeys(("ms", "msec", "millisecond", "milliseconds"), 1e-3),
@@ -28,7 +28,7 @@ _UNITS = {
     **dict.fromkeys(("month", "months"), 365.25 * _DAY / 12),
     **dict.fromkeys(("y", "year", "years"), 365.25 * _DAY),
 }
-_PART = re.compile(r"([0-9]+\.?[0-9]*|\.[0-9]+) ?([a-z\u00b5\u03bc]+)(?:,? and |, | )?")
+_NUMBER_AND_UNIT = re.compile(r"([0-9]+\.?[0-9]*|\.[0-9]+) ?([a-z\u00b5\u03bc]+)(?:,? and |, | )?")
 _ISO_NUMBER = r"[0-9]+(?:[.,][0-9]+)?"
 _ISO_DURATION = re.compile(
     "p"
@@ -37,20 +37,20 @@ _ISO_DURATION = re.compile(
     + "".join(f"(?:(?P<{unit}>{_ISO_NUMBER}){unit})?" for unit in "hms")
     + ")?"
 )
-_CLOCK = re.compile(r"([0-9]+):([0-5][0-9]):([0-5][0-9])")
+_CLOCK_DURATION = re.compile(r"([0-9]+):([0-5][0-9]):([0-5][0-9])")
 _DURATION_HINT = "use seconds such as 600, or a number with a unit such as 5s, 10m, 1h30m or 2d"
 
-_TIME = re.compile(
+_DATE_AND_TIME = re.compile(
     r"(?:(\d{4})([-/.])(\d\d?)\2(\d\d?)|(\d{4})(\d\d)(\d\d))"
     r"(?:(?:T|,? )(\d\d?(?=:)|\d\d):?(\d\d)(?::?(\d\d)(?:[.,]\d+)?)?)? ?(?P<zone>.*)",
     re.ASCII | re.IGNORECASE,
 )
-_OFFSET = re.compile(r"(?:Z|UTC|GMT)?(?:([+-])(\d\d?):?([0-5]\d)?)?(?: UTC)?", re.ASCII | re.IGNORECASE)
+_UTC_OFFSET = re.compile(r"(?:Z|UTC|GMT)?(?:([+-])(\d\d?):?([0-5]\d)?)?(?: UTC)?", re.ASCII | re.IGNORECASE)
 _YEAR_LAST = re.compile(r"(\d\d?)[-/.](\d\d?)[-/.]\d\d(?:\d\d)?\b", re.ASCII)
 _TIME_HINT = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone such as +01:00 or Europe/Berlin"
 
 # A comma in brackets belongs to a pattern, as in app@10.0.0.[1,2].
-_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
+_LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
 
 
 def duration_of(option: str, given: Any, least: float = 0.0, most: float = math.inf) -> float:
@@ -62,7 +62,7 @@ def duration_of(option: str, given: Any, least: float = 0.0, most: float = math.
     text = " ".join(str(given).split())
     if re.search(r"[0-9] ?M(?![A-Za-z])", text) and not text.upper().startswith("P"):
         raise OptionError(option, f"{given!r} is ambiguous, since systemd reads M as months: write m for minutes")
-    seconds = _seconds(text.lower())
+    seconds = _duration_to_seconds(text.lower())
     if seconds is None or not math.isfinite(seconds):
         raise OptionError(option, f"{given!r} is not a duration: {_DURATION_HINT}")
     if not least <= seconds <= most:
@@ -71,27 +71,27 @@ def duration_of(option: str, given: Any, least: float = 0.0, most: float = math.
     return seconds
 
 
-def _seconds(text: str) -> Optional[float]:
+def _duration_to_seconds(text: str) -> Optional[float]:
     try:
         return float(text)
     except ValueError:
         pass
     if text.startswith(("+", "-")):
-        seconds = _span(text[1:])
+        seconds = _parse_time_span(text[1:])
         return -seconds if seconds and text[0] == "-" else seconds
-    return _span(text)
+    return _parse_time_span(text)
 
 
-def _span(text: str) -> Optional[float]:
-    if clock := _CLOCK.fullmatch(text):
+def _parse_time_span(text: str) -> Optional[float]:
+    if clock := _CLOCK_DURATION.fullmatch(text):
         parts = list(zip(clock.groups(), "hms"))
     elif iso := _ISO_DURATION.fullmatch(text):
         parts = [(number.replace(",", "."), unit) for unit, number in iso.groupdict().items() if number]
     else:
-        parts = [] if _PART.sub("", text) else _PART.findall(text)
-    if not parts or any(unit not in _UNITS for _number, unit in parts):
+        parts = [] if _NUMBER_AND_UNIT.sub("", text) else _NUMBER_AND_UNIT.findall(text)
+    if not parts or any(unit not in _SECONDS_PER_UNIT for _number, unit in parts):
         return None
-    return round(sum(float(number) * _UNITS[unit] for number, unit in parts), 9)
+    return round(sum(float(number) * _SECONDS_PER_UNIT[unit] for number, unit in parts), 9)
 
 
 def time_of(option: str, given: str) -> float:
@@ -103,20 +103,20 @@ def time_of(option: str, given: str) -> float:
     text = " ".join(given.split())
     if (year_last := _YEAR_LAST.match(text)) and max(map(int, year_last.groups())) <= 12:
         raise OptionError(option, f"{given!r} is ambiguous, since the day or the month may come first: {_TIME_HINT}")
-    found = _TIME.fullmatch(text)
+    found = _DATE_AND_TIME.fullmatch(text)
     if found:
         year, month, day, *clock = (int(part) for part in found.groups()[:-1] if part and part.isdigit())
         hour, minute, second = (*clock, 0, 0, 0)[:3]
         try:
-            return datetime(year, month, day, hour, minute, second, tzinfo=_zone(found["zone"])).timestamp()
+            return datetime(year, month, day, hour, minute, second, tzinfo=_parse_time_zone(found["zone"])).timestamp()
         except (ValueError, LookupError, OSError, ImportError):
             pass
     raise OptionError(option, f"{given!r} is not a time: {_TIME_HINT}")
 
 
-def _zone(text: str) -> tzinfo:
+def _parse_time_zone(text: str) -> tzinfo:
     """Parse a UTC offset or a time zone name. Abbreviations such as IST are ambiguous and are rejected."""
-    if offset := _OFFSET.fullmatch(text):
+    if offset := _UTC_OFFSET.fullmatch(text):
         sign, hours, minutes = offset.groups()
         span = timedelta(hours=int(hours or 0), minutes=int(minutes or 0))
         return timezone(-span if sign == "-" else span)
@@ -134,9 +134,9 @@ def list_of(given: Iterable[Any], at_blanks: bool = True) -> list[Any]:
 
     :param at_blanks: whether spaces also separate entries.
     """
-    entry = re.compile(_ENTRY % (r"\s" if at_blanks else r"\r\n"))
+    entry = re.compile(_LIST_ENTRY % (r"\s" if at_blanks else r"\r\n"))
     entries: list[Any] = []
     for is_text, group in groupby(given, lambda one: isinstance(one, str)):
         run = list(group)
         entries += filter(None, map(str.strip, entry.findall(",".join(run)))) if is_text else run
-    return with_whole_passwords(entries)
+    return rejoin_split_passwords(entries)

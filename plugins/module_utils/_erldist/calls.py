@@ -77,7 +77,7 @@ class PendingCalls:
         self._last_request = 0
         self._waiting: dict[int, tuple[CallBatch, int]] = {}
 
-    def _ref(self, number: int) -> Ref:
+    def _request_ref(self, number: int) -> Ref:
         return Ref(self._node, self._creation, (0, number, 0))
 
     def requests(self, batch: CallBatch) -> bytes:
@@ -86,7 +86,7 @@ class PendingCalls:
         for index, call in enumerate(batch.calls):
             self._last_request = self._last_request % _MAX_REQUEST_NUMBER + 1
             self._waiting[self._last_request] = (batch, index)
-            body = self._frame_prefix + encode_part((self._pid, self._ref(self._last_request))) + call.encoded
+            body = self._frame_prefix + encode_part((self._pid, self._request_ref(self._last_request))) + call.encoded
             frames.append(len(body).to_bytes(4, "big") + body)
         return b"".join(frames)
 
@@ -125,7 +125,7 @@ class PendingCalls:
         if frame[position : position + 3] != bytes((VERSION, 104, 2)):
             return 0, position
         ref, position = decode_part_at(frame, position + 3)
-        if not isinstance(ref, Ref) or len(ref.words) != 3 or ref != self._ref(ref.words[1]):
+        if not isinstance(ref, Ref) or len(ref.words) != 3 or ref != self._request_ref(ref.words[1]):
             return 0, position
         return ref.words[1], position
 

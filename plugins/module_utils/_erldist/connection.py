@@ -128,7 +128,7 @@ class NodeConnection(asyncio.Protocol):
             await self._loop.create_connection(lambda: self, sock=sock)
             await await_until(deadline, self._ready)
         except DeadlinePassed:
-            self._fail(self._handshake_timeout(timeout))
+            self._abort_with_error(self._handshake_timeout(timeout))
             raise cast(UnreachableError, self._close_reason) from None
         except BaseException:
             self.close()
@@ -141,7 +141,7 @@ class NodeConnection(asyncio.Protocol):
 
     def close(self) -> None:
         """Close the connection and fail all pending calls. Safe to call twice."""
-        self._fail(ConnectionLost(f"the connection to {self._where} was closed by the driver"))
+        self._abort_with_error(ConnectionLost(f"the connection to {self._where} was closed by the driver"))
 
     async def call_all(self, calls: Sequence[RemoteCall], timeout: float) -> list[CallResult]:
         """Send several calls in one write and wait for all results. The member runs them concurrently.
@@ -188,13 +188,13 @@ class NodeConnection(asyncio.Protocol):
 
     def connection_lost(self, exc: Optional[Exception]) -> None:
         if self._calls:
-            self._fail(ConnectionLost(f"{self._where} closed the connection, or the network dropped it"))
+            self._abort_with_error(ConnectionLost(f"{self._where} closed the connection, or the network dropped it"))
         elif self._tls and not self._tls.open:
-            self._fail(
+            self._abort_with_error(
                 ConnectionLost(f"{self._where} closed the connection during the TLS handshake: check that it uses TLS")
             )
         else:
-            self._fail(self._handshake.on_close())
+            self._abort_with_error(self._handshake.on_close())
 
     def eof_received(self) -> None:
         self.connection_lost(None)  # by default, asyncio would wait until the write buffer is flushed
@@ -214,9 +214,9 @@ class NodeConnection(asyncio.Protocol):
             while not self._close_reason and (frame := self._next_frame()) is not None:
                 self._handle_frame(frame)
         except UnreachableError as error:
-            self._fail(error)
+            self._abort_with_error(error)
         except TermError as error:
-            self._fail(ProtocolError(f"{self._where} sent an invalid message: {error}"))
+            self._abort_with_error(ProtocolError(f"{self._where} sent an invalid message: {error}"))
 
     def _decrypt(self, tls: TlsStream, data: bytes) -> bytes:
         """Decrypt received bytes and advance the TLS handshake. On a TLS error, fail the connection and return b''."""
@@ -226,13 +226,13 @@ class NodeConnection(asyncio.Protocol):
             if tls.open and not was_open:
                 self._send(self._handshake.start())
         except TlsFailed as error:
-            self._flush(tls)
-            self._fail(error)
+            self._send_pending_tls_output(tls)
+            self._abort_with_error(error)
             return b""
-        self._flush(tls)
+        self._send_pending_tls_output(tls)
         return data
 
-    def _flush(self, tls: TlsStream) -> None:
+    def _send_pending_tls_output(self, tls: TlsStream) -> None:
         if self._transport:
             self._transport.write(tls.pending_output())
 
@@ -257,7 +257,7 @@ class NodeConnection(asyncio.Protocol):
             if frame:
                 self._calls.take(frame)
             else:
-                self._tick()
+                self._send_tick()
             return
         reply = self._handshake.feed(frame)
         if reply:
@@ -269,7 +269,7 @@ class NodeConnection(asyncio.Protocol):
             if not self._ready.done():
                 self._ready.set_result(None)
 
-    def _tick(self) -> None:
+    def _send_tick(self) -> None:
         # One pending tick is enough: a peer that sends ticks and reads nothing must not fill our memory.
         if self._transport and not self._transport.get_write_buffer_size():
             self._send(_TICK)
@@ -288,7 +288,7 @@ class NodeConnection(asyncio.Protocol):
         verb = "sent no data and did not" if silent else "did not"
         return CallTimeout(f"{self._where} {verb} {what} within {timeout:g} s{hint}", silent)
 
-    def _fail(self, error: UnreachableError) -> None:
+    def _abort_with_error(self, error: UnreachableError) -> None:
         """Abort the connection and fail all pending calls. Every error and every close goes through this method."""
         if self._close_reason:
             return

@@ -33,7 +33,7 @@ _NIL = 106
 _SMALL_INTEGER = 97
 _MAX_REF_WORDS = 5
 _MAX_UNSALTED_KEYS = 64
-_ATOMS = {100: (2, "latin-1"), 115: (1, "latin-1"), 118: (2, "utf-8"), 119: (1, "utf-8")}
+_ATOM_FORMATS = {100: (2, "latin-1"), 115: (1, "latin-1"), 118: (2, "utf-8"), 119: (1, "utf-8")}
 """For each atom tag, the size of its length field and its text encoding."""
 
 
@@ -55,7 +55,7 @@ def decode_at(data: bytes, position: int, max_terms: int = MAX_TERMS) -> tuple[A
     """
     if len(data) > MAX_BYTES:
         raise TermError(f"the term has {len(data)} bytes, but the limit is {MAX_BYTES}")
-    parser = _Parser(data, position, max_terms)
+    parser = _TermParser(data, position, max_terms)
     if (version := parser.read_uint(1)) != VERSION:
         raise TermError(f"the term format version is {version}, expected {VERSION}")
     return parser.term(), parser.position
@@ -63,11 +63,11 @@ def decode_at(data: bytes, position: int, max_terms: int = MAX_TERMS) -> tuple[A
 
 def decode_part_at(data: bytes, position: int) -> tuple[Any, int]:
     """Decode a nested term, which has no version byte, and return the term and the position after it."""
-    parser = _Parser(data, position, MAX_TERMS)
+    parser = _TermParser(data, position, MAX_TERMS)
     return parser.term(), parser.position
 
 
-class _Parser:
+class _TermParser:
     """A cursor over encoded terms. Each method consumes the bytes it decodes; ``_BY_TAG`` ones start after the tag."""
 
     def __init__(self, data: bytes, position: int, max_terms: int) -> None:
@@ -87,11 +87,11 @@ class _Parser:
 
     def term(self) -> Any:
         tag = self.read_uint(1)
-        if tag in _ATOMS:
-            return self._atom(*_ATOMS[tag])
-        if tag not in _BY_TAG:
+        if tag in _ATOM_FORMATS:
+            return self._read_atom_text(*_ATOM_FORMATS[tag])
+        if tag not in _READERS_BY_TAG:
             raise TermError(f"unknown term tag {tag}")
-        return _BY_TAG[tag](self)
+        return _READERS_BY_TAG[tag](self)
 
     def terms(self, count: int) -> list[Any]:
         """Read the items of a tuple, a list or a map."""
@@ -108,11 +108,11 @@ class _Parser:
 
     def atom(self) -> Atom:
         tag = self.read_uint(1)
-        if tag not in _ATOMS:
+        if tag not in _ATOM_FORMATS:
             raise TermError(f"expected an atom, found tag {tag}")
-        return self._atom(*_ATOMS[tag])
+        return self._read_atom_text(*_ATOM_FORMATS[tag])
 
-    def _atom(self, length_bytes: int, encoding: str) -> Atom:
+    def _read_atom_text(self, length_bytes: int, encoding: str) -> Atom:
         try:
             text = self.read_bytes(self.read_uint(length_bytes)).decode(encoding)
         except UnicodeDecodeError:
@@ -197,24 +197,24 @@ class _Parser:
         return Fun(self.read_bytes(size - 4))
 
 
-_BY_TAG: dict[int, Callable[[_Parser], Any]] = {
-    70: _Parser.finite_float,
-    77: _Parser.bits,
+_READERS_BY_TAG: dict[int, Callable[[_TermParser], Any]] = {
+    70: _TermParser.finite_float,
+    77: _TermParser.bits,
     88: lambda parser: Pid(parser.atom(), parser.read_uint(4), parser.read_uint(4), parser.read_uint(4)),
     89: lambda parser: Port(parser.atom(), parser.read_uint(4), parser.read_uint(4)),
-    90: _Parser.ref,
+    90: _TermParser.ref,
     _SMALL_INTEGER: lambda parser: parser.read_uint(1),
     98: lambda parser: int.from_bytes(parser.read_bytes(4), "big", signed=True),
     104: lambda parser: tuple(parser.terms(parser.read_uint(1))),
     105: lambda parser: tuple(parser.terms(parser.read_uint(4))),
     _NIL: lambda _parser: [],
-    107: _Parser.string,
-    108: _Parser.any_list,
+    107: _TermParser.string,
+    108: _TermParser.any_list,
     109: lambda parser: parser.read_bytes(parser.read_uint(4)),
     110: lambda parser: parser.big_integer(parser.read_uint(1)),
     111: lambda parser: parser.big_integer(parser.read_uint(4)),
-    112: _Parser.fun,
-    113: _Parser.export_fun,
-    116: _Parser.map,
+    112: _TermParser.fun,
+    113: _TermParser.export_fun,
+    116: _TermParser.map,
     120: lambda parser: Port(parser.atom(), parser.read_uint(8), parser.read_uint(4)),
 }

@@ -40,25 +40,25 @@ def encode(term: Any) -> bytes:
 def encode_part(term: Any) -> bytes:
     """Encode a nested term, which has no version byte."""
     try:
-        return _term(term, MAX_DEPTH + 1)
+        return _encode_term(term, MAX_DEPTH + 1)
     except (struct.error, OverflowError):
         raise TermError("a number does not fit its field") from None
 
 
-def _term(term: Any, levels: int) -> bytes:
+def _encode_term(term: Any, levels: int) -> bytes:
     if not levels:
         raise TermError(f"terms are nested more than {MAX_DEPTH} levels deep")
     # Ansible tags the values that it hands out, and so subclasses int, list and other types.
     for kind in type(term).__mro__:
-        if kind in _SIMPLE:
-            return _SIMPLE[kind](term)
-        if kind in _COMPOUND:
-            head, items, end = _COMPOUND[kind](term)
-            return b"".join([head, *(_term(item, levels - 1) for item in items), end])
+        if kind in _SIMPLE_ENCODERS:
+            return _SIMPLE_ENCODERS[kind](term)
+        if kind in _COMPOUND_ENCODERS:
+            head, items, end = _COMPOUND_ENCODERS[kind](term)
+            return b"".join([head, *(_encode_term(item, levels - 1) for item in items), end])
     raise TermError(f"a value of type {type(term).__name__} is not an Erlang term")
 
 
-def _atom(text: str) -> bytes:
+def _encode_atom(text: str) -> bytes:
     if len(text) > MAX_ATOM_CHARACTERS:
         raise TermError(f"an atom has {len(text)} characters, but the limit is {MAX_ATOM_CHARACTERS}")
     try:
@@ -68,7 +68,7 @@ def _atom(text: str) -> bytes:
     return (struct.pack(">BB", 119, len(raw)) if len(raw) < 256 else struct.pack(">BH", 118, len(raw))) + raw
 
 
-def _int(value: int) -> bytes:
+def _encode_integer(value: int) -> bytes:
     if 0 <= value < 256:
         return struct.pack(">BB", 97, value)
     if -(2**31) <= value < 2**31:
@@ -80,33 +80,35 @@ def _int(value: int) -> bytes:
     return head + bytes((value < 0,)) + abs(value).to_bytes(size, "little")
 
 
-def _float(value: float) -> bytes:
+def _encode_float(value: float) -> bytes:
     if not math.isfinite(value):
         raise TermError("a float is infinite or NaN")
     return struct.pack(">Bd", 70, value)
 
 
-def _port(port: Port) -> bytes:
+def _encode_port(port: Port) -> bytes:
     tag, fields = (120, ">QI") if port.id >= 2**28 else (89, ">II")
-    return bytes((tag,)) + _atom(port.node) + struct.pack(fields, port.id, port.creation)
+    return bytes((tag,)) + _encode_atom(port.node) + struct.pack(fields, port.id, port.creation)
 
 
-def _ref(ref: Ref) -> bytes:
+def _encode_ref(ref: Ref) -> bytes:
     count = len(ref.words)
-    return struct.pack(">BH", 90, count) + _atom(ref.node) + struct.pack(f">I{count}I", ref.creation, *ref.words)
+    return struct.pack(">BH", 90, count) + _encode_atom(ref.node) + struct.pack(f">I{count}I", ref.creation, *ref.words)
 
 
-_SIMPLE: dict[type, Callable[[Any], bytes]] = {
-    Atom: _atom,
-    bool: lambda value: _atom("true" if value else "false"),
-    int: _int,
-    float: _float,
+_SIMPLE_ENCODERS: dict[type, Callable[[Any], bytes]] = {
+    Atom: _encode_atom,
+    bool: lambda value: _encode_atom("true" if value else "false"),
+    int: _encode_integer,
+    float: _encode_float,
     bytes: lambda value: struct.pack(">BI", 109, len(value)) + value,
     Bits: lambda bits: struct.pack(">BIB", 77, len(bits.data), bits.last) + bits.data,
-    Pid: lambda pid: bytes((88,)) + _atom(pid.node) + struct.pack(">III", pid.id, pid.serial, pid.creation),
-    Port: _port,
-    Ref: _ref,
-    ExportFun: lambda fun: bytes((113,)) + _atom(fun.module) + _atom(fun.function) + struct.pack(">BB", 97, fun.arity),
+    Pid: lambda pid: bytes((88,)) + _encode_atom(pid.node) + struct.pack(">III", pid.id, pid.serial, pid.creation),
+    Port: _encode_port,
+    Ref: _encode_ref,
+    ExportFun: lambda fun: (
+        bytes((113,)) + _encode_atom(fun.module) + _encode_atom(fun.function) + struct.pack(">BB", 97, fun.arity)
+    ),
     Fun: lambda fun: struct.pack(">BI", 112, len(fun.data) + 4) + fun.data,
 }
 
@@ -114,32 +116,32 @@ _Parts = Tuple[bytes, Iterable[Any], bytes]
 """A compound term: the bytes before its items, the items, and the bytes after them."""
 
 
-def _tuple(value: tuple[Any, ...]) -> _Parts:
+def _tuple_parts(value: tuple[Any, ...]) -> _Parts:
     count = len(value)
     return struct.pack(">BB", 104, count) if count < 256 else struct.pack(">BI", 105, count), value, b""
 
 
-def _list(value: list[Any]) -> _Parts:
+def _list_parts(value: list[Any]) -> _Parts:
     if len(value) < 65536 and set(map(type, value)) == {int} and 0 <= min(value) <= max(value) < 256:
         # STRING_EXT, the compact encoding of a list of bytes. It decodes to the same list.
         return struct.pack(">BH", 107, len(value)) + bytes(value), (), b""
     return struct.pack(">BI", 108, len(value)) if value else b"", value, _NIL
 
 
-def _improper_list(value: ImproperList) -> _Parts:
+def _improper_list_parts(value: ImproperList) -> _Parts:
     if not value.items or isinstance(value.tail, (list, ImproperList)):
         raise TermError("an improper list needs at least one item, and a tail that is not a list")
     return struct.pack(">BI", 108, len(value.items)), (*value.items, value.tail), b""
 
 
-def _map(pairs: Collection[tuple[Any, Any]]) -> _Parts:
+def _map_parts(pairs: Collection[tuple[Any, Any]]) -> _Parts:
     return struct.pack(">BI", 116, len(pairs)), (part for pair in pairs for part in pair), b""
 
 
-_COMPOUND: dict[type, Callable[[Any], _Parts]] = {
-    tuple: _tuple,
-    list: _list,
-    ImproperList: _improper_list,
-    dict: lambda value: _map(value.items()),
-    Pairs: lambda value: _map(value.pairs),
+_COMPOUND_ENCODERS: dict[type, Callable[[Any], _Parts]] = {
+    tuple: _tuple_parts,
+    list: _list_parts,
+    ImproperList: _improper_list_parts,
+    dict: lambda value: _map_parts(value.items()),
+    Pairs: lambda value: _map_parts(value.pairs),
 }

@@ -129,12 +129,12 @@ class Handshake:
             text = f"{self._where} answers as {name!r}, which is not the expected node"
             raise WrongNode(text, answers_as=name)
         self._step = self._on_acknowledgement
-        return self._add_length_prefix(struct.pack(">cI", b"r", self._challenge) + self._digest(challenge))
+        return self._add_length_prefix(struct.pack(">cI", b"r", self._challenge) + self._challenge_digest(challenge))
 
     def _on_acknowledgement(self, frame: bytes) -> bytes:
         if frame[:1] != b"a" or len(frame) != 17:
             raise self._protocol_error("something other than an acknowledgement")
-        if not hmac.compare_digest(frame[1:], self._digest(self._challenge)):
+        if not hmac.compare_digest(frame[1:], self._challenge_digest(self._challenge)):
             raise self._cookie_rejected()
         self.done = True
         return b""
@@ -142,7 +142,7 @@ class Handshake:
     def _add_length_prefix(self, payload: bytes) -> bytes:
         return len(payload).to_bytes(self.length_bytes, "big") + payload
 
-    def _digest(self, challenge: int) -> bytes:
+    def _challenge_digest(self, challenge: int) -> bytes:
         return hashlib.md5(self._cookie + b"%d" % challenge, **_NOT_FOR_SECURITY).digest()  # noqa: S324
 
     def _cookie_rejected(self) -> CookieRejected:

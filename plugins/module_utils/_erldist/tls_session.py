@@ -92,7 +92,7 @@ class TlsStream:
                 self._ssl.do_handshake()
                 self._check_host()
                 self.open = True
-            return self._read()
+            return self._read_records()
         except ssl.SSLWantReadError:
             return b""
         except ssl.SSLError as error:
@@ -113,7 +113,7 @@ class TlsStream:
         """Return the bytes that TLS itself has to send, including an alert before a failure."""
         return self._outgoing.read()
 
-    def _read(self) -> bytes:
+    def _read_records(self) -> bytes:
         """Return the data of all complete records."""
         parts = []
         with contextlib.suppress(ssl.SSLWantReadError):

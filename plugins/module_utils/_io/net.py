@@ -61,7 +61,7 @@ async def resolve_host(host: str, deadline: float, error: Callable[[str], Unreac
     if address:
         return [address]
     try:
-        return list(await await_until(deadline, to_thread(lambda: _resolve(host))))
+        return list(await await_until(deadline, to_thread(lambda: _resolve_blocking(host))))
     except DeadlinePassed:
         raise error(f"host {host!r}: DNS resolution timed out") from None
     except OSError as failure:
@@ -88,19 +88,19 @@ def parse_ip_literal(host: str) -> Optional[Address]:
     if ":" not in host:
         return None
     try:
-        return _addresses(host, socket.AI_NUMERICHOST)[0]
+        return _getaddrinfo(host, socket.AI_NUMERICHOST)[0]
     except (OSError, ValueError):
         return None
 
 
-def _addresses(host: str, flags: int = 0) -> list[Address]:
+def _getaddrinfo(host: str, flags: int = 0) -> list[Address]:
     found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM, flags=flags)
     return [Address(family, str(sockaddr[0]), sockaddr[2:]) for family, _type, _protocol, _name, sockaddr in found]
 
 
-def _resolve(host: str) -> list[Address]:
+def _resolve_blocking(host: str) -> list[Address]:
     try:
-        return _addresses(host)
+        return _getaddrinfo(host)
     except ValueError:
         raise OSError("it is not a host name") from None
 

@@ -20,18 +20,18 @@ def mask(value: Any, secrets: Collection[str]) -> Any:
     """Return a copy of ``value`` with the secrets masked in every string. Dictionary keys are not masked."""
     texts = {text for secret in secrets if secret for text in secret_variants(secret)}
     # Longest first, because one secret may contain another.
-    return _masked(value, sorted(texts, key=len, reverse=True))
+    return _mask_recursively(value, sorted(texts, key=len, reverse=True))
 
 
-def _masked(value: Any, secrets: Collection[str]) -> Any:
+def _mask_recursively(value: Any, secrets: Collection[str]) -> Any:
     if isinstance(value, str):
         for secret in secrets:
             value = value.replace(secret, MASK)
         return value
     if isinstance(value, Mapping):
-        return {key: _masked(item, secrets) for key, item in value.items()}
+        return {key: _mask_recursively(item, secrets) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_masked(item, secrets) for item in value]
+        return [_mask_recursively(item, secrets) for item in value]
     return value
 
 

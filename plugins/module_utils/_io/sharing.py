@@ -18,11 +18,11 @@ class Shareable(Protocol):
 T = TypeVar("T", bound=Shareable)
 
 
-class _Registry:
+class _SharedInstances:
     shared: Optional[dict[type, Any]] = None
 
 
-_registry = _Registry()
+_registry = _SharedInstances()
 
 
 @contextmanager

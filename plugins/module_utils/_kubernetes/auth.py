@@ -27,14 +27,14 @@ from typing import Any, Mapping, Optional
 
 from .._model.errors import OptionError
 from .kubeconfig import LoadedConfig, client_configuration, load_kubeconfig
-from .kubeconfig_files import KubeconfigSource, select_context, source_of
+from .kubeconfig_files import KubeconfigSource, parse_kubeconfig_paths, select_context
 from .token_configuration import TokenConfiguration, load_service_account
 from .transport import create_pool, create_tls_context, is_proxied, require_urllib3, tls_digest
 
 USER_AGENT = "ansible-selfheal.cluster"
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 DEFAULT_KUBECONFIG = "~/.kube/config"
-_ENVIRONMENT = {
+_VARIABLES_BY_OPTION = {
     "api_key": ("K8S_AUTH_API_KEY",),
     "ca_cert": ("K8S_AUTH_CA_CERT", "K8S_AUTH_SSL_CA_CERT"),
     "context": ("K8S_AUTH_CONTEXT",),
@@ -101,7 +101,7 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
     host = _checked_host(configuration.host)
     digest = tls_digest(configuration)
     tls = create_tls_context(configuration) if host.startswith("https:") else None
-    credentials = _credentials(configuration)
+    credentials = _authorization_header(configuration)
     return ApiConnection(
         host,
         loaded.namespace,
@@ -115,7 +115,7 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
     )
 
 
-def target_of(config: Mapping[str, Any]) -> tuple[Any, ...]:
+def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     """Return a key that identifies the API server and namespace that :func:`connect` would use.
 
     The key contains neither the token nor the user, but may contain a proxy password.
@@ -123,7 +123,7 @@ def target_of(config: Mapping[str, Any]) -> tuple[Any, ...]:
     :raises OptionError: the kubeconfig is wrong, or there is none.
     """
     options = _with_environment(config)
-    source = _kubeconfig(options)
+    source = _kubeconfig_source(options)
     if source:
         chosen = select_context(source, options["context"])
         return options["host"], chosen.context, chosen.namespace, chosen.cluster
@@ -136,7 +136,7 @@ def target_of(config: Mapping[str, Any]) -> tuple[Any, ...]:
 
 def connection_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
     """Return the options that :func:`connect` uses. Equal options mean the same server and credentials."""
-    return tuple(config[option] for option in _ENVIRONMENT)
+    return tuple(config[option] for option in _VARIABLES_BY_OPTION)
 
 
 def _with_environment(config: Mapping[str, Any]) -> dict[str, Any]:
@@ -147,9 +147,9 @@ def _with_environment(config: Mapping[str, Any]) -> dict[str, Any]:
     elif config["context"]:
         from_environment = ("kubeconfig",)
     else:
-        from_environment = tuple(_ENVIRONMENT)
+        from_environment = tuple(_VARIABLES_BY_OPTION)
     options: dict[str, Any] = {}
-    for option, variables in _ENVIRONMENT.items():
+    for option, variables in _VARIABLES_BY_OPTION.items():
         value = config[option]
         if value is None and option in from_environment:
             value = next((os.environ[variable] for variable in variables if os.environ.get(variable)), None)
@@ -161,7 +161,7 @@ def _with_environment(config: Mapping[str, Any]) -> dict[str, Any]:
 
 def _load_settings(options: Mapping[str, Any]) -> LoadedConfig:
     """Load the settings from a kubeconfig or the service account, before options override them."""
-    source = _kubeconfig(options)
+    source = _kubeconfig_source(options)
     if source:
         return load_kubeconfig(source, options["context"], options["host"])
     # The kubernetes client implements the many NO_PROXY formats, so use it whenever a proxy is set.
@@ -170,14 +170,14 @@ def _load_settings(options: Mapping[str, Any]) -> LoadedConfig:
     return LoadedConfig(configuration, namespace, ())
 
 
-def _kubeconfig(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
+def _kubeconfig_source(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
     """Return the kubeconfig files to read, or None if ``host`` or the pod's service account is used instead."""
     if options["host"] and (options["api_key"] or not (options["kubeconfig"] or options["context"])):
         return None
     if options["kubeconfig"]:
-        return source_of(options["kubeconfig"], must_exist=True)
+        return parse_kubeconfig_paths(options["kubeconfig"], must_exist=True)
     if paths := os.environ.get("KUBECONFIG"):
-        return source_of(paths, must_exist=False)
+        return parse_kubeconfig_paths(paths, must_exist=False)
     if not options["context"] and os.path.exists(os.path.join(SERVICE_ACCOUNT, "token")):
         return None
     if not os.path.exists(os.path.expanduser(DEFAULT_KUBECONFIG)):
@@ -186,7 +186,7 @@ def _kubeconfig(options: Mapping[str, Any]) -> Optional[KubeconfigSource]:
             f"the address of the API server is unknown: this option is not set, {DEFAULT_KUBECONFIG} does not exist, "
             "and this is not a pod with a service account; set kubeconfig, or host and api_key",
         )
-    return source_of(DEFAULT_KUBECONFIG, must_exist=True)
+    return parse_kubeconfig_paths(DEFAULT_KUBECONFIG, must_exist=True)
 
 
 def _apply_options(options: Mapping[str, Any], configuration: Any) -> None:
@@ -217,7 +217,7 @@ def _checked_host(host: str) -> str:
     return host.rstrip("/")
 
 
-def _credentials(configuration: Any) -> dict[str, str]:
+def _authorization_header(configuration: Any) -> dict[str, str]:
     setting: Optional[Mapping[str, Any]] = configuration.auth_settings().get("BearerToken")
     if not setting:
         return {}

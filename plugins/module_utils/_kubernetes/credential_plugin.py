@@ -29,15 +29,15 @@ from .._io.sharing import shared
 from .._io.text import masked, one_line
 from .._io.threads import start_daemon_thread
 from .._model.errors import DiscoveryError
-from .kubeconfig_files import MalformedError, get_string
+from .kubeconfig_files import MalformedKubeconfigError, get_string
 from .kuberc import why_not_allowed
 
 PLUGIN_TIMEOUT = 60.0
 """Timeout of a credential plugin, in seconds. It is long because some plugins call a cloud API and retry."""
 _MAX_BYTES = 1024 * 1024
-_CHUNK = 64 * 1024
+_CHUNK_BYTES = 64 * 1024
 _MAX_LINE_LENGTH = 8192
-_EXTENSION = "client.authentication.k8s.io/exec"
+_EXEC_EXTENSION_NAME = "client.authentication.k8s.io/exec"
 _CLUSTER_INFO_KEYS = ("server", "tls-server-name", "insecure-skip-tls-verify", "proxy-url", "disable-compression")
 # Any long word in the plugin's output may be a token. Short words of prose are not masked.
 _POSSIBLE_TOKEN = re.compile(r"[^\s\"'\\]{16,}|(?=[^\s\"'\\]*[0-9])[^\s\"'\\]{8,}")
@@ -48,7 +48,7 @@ class _CredentialPluginError(Exception):
     pass
 
 
-class _Output(NamedTuple):
+class _PluginOutput(NamedTuple):
     """The result of a credential plugin's process. ``code`` is the exit code, or None after a timeout."""
 
     code: Optional[int]
@@ -56,7 +56,7 @@ class _Output(NamedTuple):
     stderr: bytes
 
 
-def credentials_of(user_label: str, settings: Any, cluster: Mapping[str, Any]) -> dict[str, str]:
+def get_plugin_credentials(user_label: str, settings: Any, cluster: Mapping[str, Any]) -> dict[str, str]:
     """Get credentials from a credential plugin, reusing a token that it gave another topology in this process.
 
     :param user_label: describes the kubeconfig user in messages.
@@ -68,33 +68,33 @@ def credentials_of(user_label: str, settings: Any, cluster: Mapping[str, Any]) -
     """
     what = f"the credential plugin of {user_label}"
     if not isinstance(settings, dict):
-        raise MalformedError(f"'exec' of {user_label} is not a mapping")
-    argv, version = _argv(settings, what), get_string(settings, "apiVersion", what)
+        raise MalformedKubeconfigError(f"'exec' of {user_label} is not a mapping")
+    argv, version = _plugin_argv(settings, what), get_string(settings, "apiVersion", what)
     plugin_env = _plugin_environment(settings, what)
     info = _exec_info(version, cluster if settings.get("provideClusterInfo") else None)
 
     def run() -> Credentials:
         environment = {**os.environ, **plugin_env, "KUBERNETES_EXEC_INFO": info}
-        output = _run([_find_executable(argv[0], settings), *argv[1:]], environment)
-        return _parse_credentials(argv[0], output, version, _secrets(environment, argv[1:]))
+        output = _run_plugin([_find_executable(argv[0], settings), *argv[1:]], environment)
+        return _parse_credentials(argv[0], output, version, _secret_values(environment, argv[1:]))
 
     try:
         if refusal := why_not_allowed(argv[0]):
             raise _CredentialPluginError(refusal)
         if get_string(settings, "interactiveMode", what) == "Always":
             raise _CredentialPluginError("it needs a terminal (interactiveMode: Always), but none is available")
-        return _cached(repr((argv, plugin_env, info, cluster.get("server"))), run).user
+        return _run_or_reuse(repr((argv, plugin_env, info, cluster.get("server"))), run).user
     except _CredentialPluginError as error:
         raise DiscoveryError(f"{what}: {error}") from None
 
 
-def _argv(settings: Mapping[str, Any], what: str) -> list[str]:
+def _plugin_argv(settings: Mapping[str, Any], what: str) -> list[str]:
     command = get_string(settings, "command", what)
     arguments = settings.get("args") or []
     if not command:
-        raise MalformedError(f"{what} has no command")
+        raise MalformedKubeconfigError(f"{what} has no command")
     if not isinstance(arguments, list) or not all(isinstance(argument, str) for argument in arguments):
-        raise MalformedError(f"'args' of {what} must be a list of strings; write numbers in quotes")
+        raise MalformedKubeconfigError(f"'args' of {what} must be a list of strings; write numbers in quotes")
     return [command, *arguments]
 
 
@@ -102,15 +102,17 @@ def _plugin_environment(settings: Mapping[str, Any], what: str) -> dict[str, str
     plugin_env: dict[str, str] = {}
     items = settings.get("env") or []
     if not isinstance(items, list) or not all(isinstance(item, dict) for item in items):
-        raise MalformedError(f"'env' of {what} is not a list of names and values")
+        raise MalformedKubeconfigError(f"'env' of {what} is not a list of names and values")
     for item in items:
         plugin_env[get_string(item, "name", what)] = get_string(item, "value", f"an 'env' of {what}")
     if any(not name or "=" in name or "\0" in name + value for name, value in plugin_env.items()):
-        raise MalformedError(f"'env' of {what} contains characters that are invalid in an environment variable")
+        raise MalformedKubeconfigError(
+            f"'env' of {what} contains characters that are invalid in an environment variable"
+        )
     return plugin_env
 
 
-def _secrets(environment: Mapping[str, str], arguments: Sequence[str]) -> list[str]:
+def _secret_values(environment: Mapping[str, str], arguments: Sequence[str]) -> list[str]:
     """Return the values of the environment variables and arguments whose names suggest a secret."""
     given = list(environment.items())
     given += [(name, value) for name, _equals, value in (argument.partition("=") for argument in arguments)]
@@ -130,7 +132,7 @@ def _exec_info(version: str, cluster: Optional[Mapping[str, Any]]) -> str:
 
 def _extension_config(extensions: Any) -> Any:
     for item in extensions if isinstance(extensions, list) else ():
-        if isinstance(item, dict) and item.get("name") == _EXTENSION:
+        if isinstance(item, dict) and item.get("name") == _EXEC_EXTENSION_NAME:
             return item.get("extension")
     return None
 
@@ -143,7 +145,9 @@ def _ca_data(cluster: Mapping[str, Any]) -> Optional[str]:
         with open(path, "rb") as file:
             return base64.b64encode(file.read(_MAX_BYTES)).decode()
     except OSError as error:
-        raise MalformedError(f"{path!r}, its certificate-authority, can't be read: {error.strerror}") from None
+        raise MalformedKubeconfigError(
+            f"{path!r}, its certificate-authority, can't be read: {error.strerror}"
+        ) from None
 
 
 def _find_executable(command: str, settings: Mapping[str, Any]) -> str:
@@ -158,7 +162,7 @@ def _find_executable(command: str, settings: Mapping[str, Any]) -> str:
     return found
 
 
-def _run(argv: Sequence[str], environment: Mapping[str, str]) -> _Output:
+def _run_plugin(argv: Sequence[str], environment: Mapping[str, str]) -> _PluginOutput:
     try:
         # The command comes from the user's own kubeconfig. run_command needs an AnsibleModule, which may not exist
         # here.
@@ -181,7 +185,7 @@ def _run(argv: Sequence[str], environment: Mapping[str, str]) -> _Output:
                 os.killpg(process.pid, signal.SIGKILL)
 
 
-def _read_output(process: subprocess.Popen[bytes], deadline: float) -> _Output:
+def _read_output(process: subprocess.Popen[bytes], deadline: float) -> _PluginOutput:
     """Read the plugin's output up to a size limit. The rest is discarded, so that the plugin never blocks writing."""
     texts = {pipe.fileno(): bytearray() for pipe in (process.stdout, process.stderr) if pipe}
     with selectors.DefaultSelector() as selector:
@@ -189,18 +193,18 @@ def _read_output(process: subprocess.Popen[bytes], deadline: float) -> _Output:
             selector.register(descriptor, selectors.EVENT_READ)
         while selector.get_map() and (left := deadline - time.monotonic()) > 0:
             for key, _events in selector.select(left):
-                data = os.read(key.fd, _CHUNK)
+                data = os.read(key.fd, _CHUNK_BYTES)
                 texts[key.fd] += data[: _MAX_BYTES + 1 - len(texts[key.fd])]
                 if not data:
                     selector.unregister(key.fd)
     stdout, stderr = (bytes(text) for text in texts.values())
     try:
-        return _Output(process.wait(max(0.0, deadline - time.monotonic())), stdout, stderr)
+        return _PluginOutput(process.wait(max(0.0, deadline - time.monotonic())), stdout, stderr)
     except subprocess.TimeoutExpired:
-        return _Output(None, stdout, stderr)
+        return _PluginOutput(None, stdout, stderr)
 
 
-def _parse_credentials(command: str, output: _Output, version: str, known: Sequence[str]) -> Credentials:
+def _parse_credentials(command: str, output: _PluginOutput, version: str, known: Sequence[str]) -> Credentials:
     printed = output.stdout.decode("utf-8", "replace")
     reason = _stderr_summary(output.stderr.decode("utf-8", "replace"), [*known, *_POSSIBLE_TOKEN.findall(printed)])
     if output.code is None:
@@ -312,7 +316,7 @@ class _CredentialCache:
             self._runs = {}
 
 
-def _cached(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
+def _run_or_reuse(plugin: Hashable, run: Callable[[], Credentials]) -> Credentials:
     """Run the plugin. Within ``sharing``, reuse a run that is in progress or whose token is still valid.
 
     :param plugin: a cache key made of everything that the plugin's output depends on.

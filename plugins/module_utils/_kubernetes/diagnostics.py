@@ -18,7 +18,7 @@ from .auth import ApiConnection
 
 _TIME_FORMAT = "%Y-%m-%d %H:%M UTC"
 _MAX_CERTIFICATE_BYTES = 1024 * 1024
-_HOST = "config.host (or the kubeconfig's server)"
+_HOST_OPTION = "config.host (or the kubeconfig's server)"
 # What Go, nginx and Apache respond when they receive plain HTTP on a TLS port.
 _PLAIN_HTTP_ON_TLS_PORT = re.compile(
     r"HTTP request to an HTTPS server|plain HTTP request was sent to HTTPS|speaking plain HTTP to"
@@ -41,14 +41,16 @@ def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Op
             "the kubeconfig's user impersonates another identity ('as'), so RBAC must allow it the verb 'impersonate'"
         )
     if status == 400 and connection.host.startswith("http:") and _PLAIN_HTTP_ON_TLS_PORT.search(text):
-        return f"{_HOST} begins with http://, but this port expects TLS: use https://"
+        return f"{_HOST_OPTION} begins with http://, but this port expects TLS: use https://"
     path = urlsplit(connection.host).path
     if status == 403 and path and _NON_RESOURCE_PATH.search(text):
-        return f"{_HOST} has the path {path!r}, which is not the root of this server's API: remove the path"
+        return (
+            f"{_HOST_OPTION} has the path {path!r}, which is not the root of this server's API: remove the path"
+        )
     if status == 403 and '"system:anonymous"' in text:
         return f"the server treats the request as anonymous: {_unauthorized_advice(connection)}"
     if status == 400 and not text.lstrip().startswith("{"):
-        return f"the response is not from a Kubernetes API server: check {_HOST}"
+        return f"the response is not from a Kubernetes API server: check {_HOST_OPTION}"
     return None
 
 
@@ -102,11 +104,11 @@ def read_certificate(path: str) -> tuple[str, datetime, datetime]:
     return subject, begins.replace(tzinfo=timezone.utc), ends.replace(tzinfo=timezone.utc)
 
 
-def path_advice(connection: ApiConnection) -> str:
+def not_found_advice(connection: ApiConnection) -> str:
     """Return the advice for a 404."""
     path = urlsplit(connection.host).path
     if path:
-        return f"check that {path!r}, the path in {_HOST}, is the root of the API"
+        return f"check that {path!r}, the path in {_HOST_OPTION}, is the root of the API"
     return "check whether config.host needs a path"
 
 
@@ -114,7 +116,7 @@ def tls_advice(connection: ApiConnection, error: BaseException) -> str:
     """Return the advice for a failed TLS handshake."""
     text = f"{getattr(error, 'reason', None) or ''} {error}".upper().replace(" ", "_")
     if any(sign in text for sign in _NOT_TLS_ERRORS):
-        return f"the port does not use TLS: check the scheme and port in {_HOST}"
+        return f"the port does not use TLS: check the scheme and port in {_HOST_OPTION}"
     if _CLIENT_CERTIFICATE_ALERT.search(text):
         return (
             _client_certificate_advice(connection)
@@ -123,7 +125,7 @@ def tls_advice(connection: ApiConnection, error: BaseException) -> str:
     if "EOF" in text:
         return (
             _client_certificate_advice(connection)
-            or f"the server closed the connection during the handshake: check that {_HOST} is the API server"
+            or f"the server closed the connection during the handshake: check that {_HOST_OPTION} is the API server"
         )
     return "check config.ca_cert (or the kubeconfig's certificates) and the name in config.host"
 
@@ -136,7 +138,7 @@ def disconnect_advice(connection: ApiConnection, error: BaseException) -> str:
     if not isinstance(error, (http.client.BadStatusLine, ConnectionError)):
         return ""
     if connection.host.startswith("http:"):
-        return f"; if this port expects TLS, use https:// in {_HOST}"
+        return f"; if this port expects TLS, use https:// in {_HOST_OPTION}"
     certificate = _client_certificate_advice(connection)
     return f"; {certificate}" if certificate else ""
 
@@ -150,7 +152,7 @@ def status_message(connection: ApiConnection, body: bytes, headers: Mapping[str,
     if not isinstance(message, str):
         content = headers.get("Content-Type") or "no content type"
         return f"(not a Kubernetes API response: {content[:80]!r})"
-    return sanitized(connection, message)
+    return sanitize_server_message(connection, message)
 
 
 def is_pod_not_found(body: bytes, pod: str) -> bool:
@@ -161,7 +163,7 @@ def is_pod_not_found(body: bytes, pod: str) -> bool:
         return False
 
 
-def sanitized(connection: ApiConnection, message: Any) -> str:
+def sanitize_server_message(connection: ApiConnection, message: Any) -> str:
     """Return a message from the API server on one line, shortened and with secrets masked."""
     if not isinstance(message, str):
         return "(no message)"

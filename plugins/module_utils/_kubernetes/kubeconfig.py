@@ -17,11 +17,11 @@ from typing import Any, Mapping, NamedTuple, Optional
 from urllib.parse import quote
 
 from .._model.errors import DiscoveryError, MissingLibraryError, OptionError
-from .credential_plugin import credentials_of
+from .credential_plugin import get_plugin_credentials
 from .kubeconfig_files import (
     KubeconfigSource,
     KubeContext,
-    MalformedError,
+    MalformedKubeconfigError,
     get_string,
     not_a_kubeconfig,
     select_context,
@@ -31,7 +31,7 @@ from .transport import is_proxied
 
 _IMPORT_LOCK = threading.Lock()
 _TEMP_FILE_LOCK = threading.Lock()
-_PROXY = re.compile(r"(?:https?|socks5h?)://[^\s/?#]+/?")
+_PROXY_URL = re.compile(r"(?:https?|socks5h?)://[^\s/?#]+/?")
 
 
 class LoadedConfig(NamedTuple):
@@ -54,16 +54,16 @@ def load_kubeconfig(source: KubeconfigSource, context: Optional[str], host: Opti
     chosen = select_context(source, context)
     user_label = f"user {chosen.user_name!r} in {chosen.source}"
     try:
-        headers = impersonation(chosen.user, user_label)
-        proxy = _proxy(chosen.cluster)
+        headers = impersonation_headers(chosen.user, user_label)
+        proxy = _validated_proxy_url(chosen.cluster)
         user = _user_with_credentials(chosen, user_label)
-    except MalformedError as error:
+    except MalformedKubeconfigError as error:
         raise not_a_kubeconfig(chosen.source.paths, str(error)) from None
     token_only = token_configuration_of(chosen.cluster, user)
     if token_only and not is_proxied(host or token_only.host):
         return LoadedConfig(token_only, chosen.namespace, headers)
     configuration = client_configuration()
-    _load(chosen, user, configuration)
+    _load_client_configuration(chosen, user, configuration)
     configuration.refresh_api_key_hook = None  # it would restore the values of the file
     configuration.tls_server_name = chosen.cluster.get("tls-server-name")
     if proxy:
@@ -97,24 +97,24 @@ def client_configuration() -> Any:
     return configuration
 
 
-def _proxy(cluster: Mapping[str, Any]) -> str:
+def _validated_proxy_url(cluster: Mapping[str, Any]) -> str:
     """Return the cluster's validated ``proxy-url``. As with kubectl, a SOCKS proxy resolves the host name."""
     proxy = get_string(cluster, "proxy-url", "its cluster")
-    if proxy and not _PROXY.fullmatch(proxy):
+    if proxy and not _PROXY_URL.fullmatch(proxy):
         shown = "(not shown)" if "@" in proxy else repr(proxy)
-        raise MalformedError(f"the proxy-url {shown} of its cluster is not an http, https or socks5 URL")
+        raise MalformedKubeconfigError(f"the proxy-url {shown} of its cluster is not an http, https or socks5 URL")
     return re.sub("^socks5:", "socks5h:", proxy)
 
 
 def _user_with_credentials(chosen: KubeContext, user_label: str) -> dict[str, Any]:
     """Return the kubeconfig user with its token. Like kubectl, run the plugin only if it has no other credentials."""
     user = dict(chosen.user)
-    token = _token(user, user_label)
+    token = _user_token(user, user_label)
     plugin = user.pop("exec", None)
     if token:
         user["token"] = token
     elif plugin and not _has_credentials(user):
-        user.update(credentials_of(user_label, plugin, chosen.cluster))
+        user.update(get_plugin_credentials(user_label, plugin, chosen.cluster))
     return user
 
 
@@ -123,7 +123,7 @@ def _has_credentials(user: Mapping[str, Any]) -> bool:
     return has_certificate or bool(user.get("username"))
 
 
-def _token(user: dict[str, Any], user_label: str) -> str:
+def _user_token(user: dict[str, Any], user_label: str) -> str:
     """Return the user's token. ``tokenFile`` takes precedence over ``token``, because the file is kept up to date."""
     token, path = get_string(user, "token", user_label), user.pop("tokenFile", None)
     if not path:
@@ -140,7 +140,7 @@ def _token(user: dict[str, Any], user_label: str) -> str:
         ) from None
 
 
-def _load(chosen: KubeContext, user: Mapping[str, Any], configuration: Any) -> None:
+def _load_client_configuration(chosen: KubeContext, user: Mapping[str, Any], configuration: Any) -> None:
     from kubernetes.config import kube_config
 
     client: Any = kube_config
@@ -158,7 +158,7 @@ def _load(chosen: KubeContext, user: Mapping[str, Any], configuration: Any) -> N
                 configuration
             )
     except client.ConfigException as error:
-        raise not_a_kubeconfig(paths, _without_entries(str(error))) from None
+        raise not_a_kubeconfig(paths, _strip_quoted_entries(str(error))) from None
     except (AttributeError, KeyError, TypeError, ValueError) as error:
         raise not_a_kubeconfig(paths, f"{type(error).__name__} in context {name!r}") from None
     except Exception as error:  # the client's auth providers pass on any exception from their libraries
@@ -167,7 +167,7 @@ def _load(chosen: KubeContext, user: Mapping[str, Any], configuration: Any) -> N
         ) from None
 
 
-def _without_entries(text: str) -> str:
+def _strip_quoted_entries(text: str) -> str:
     return text.split("{", 1)[0].strip()
 
 
@@ -175,7 +175,7 @@ def _without_entries(text: str) -> str:
 _HEADER_SAFE = "!#$&'*+^`|"
 
 
-def impersonation(user: Mapping[str, Any], user_label: str) -> tuple[tuple[str, str], ...]:
+def impersonation_headers(user: Mapping[str, Any], user_label: str) -> tuple[tuple[str, str], ...]:
     """Turn the ``as`` keys of a kubeconfig's user into request headers. The kubernetes client ignores these keys.
 
     https://kubernetes.io/docs/reference/access-authn-authz/authentication/#user-impersonation
@@ -189,10 +189,10 @@ def impersonation(user: Mapping[str, Any], user_label: str) -> tuple[tuple[str, 
     groups = _string_list(user.get("as-groups") or [], "as-groups", user_label)
     extra = user.get("as-user-extra") or {}
     if not isinstance(extra, dict) or not all(isinstance(key, str) and key for key in extra):
-        raise MalformedError(f"'as-user-extra' of {user_label} is not a mapping with string keys")
+        raise MalformedKubeconfigError(f"'as-user-extra' of {user_label} is not a mapping with string keys")
     if not name:
         if uid or groups or extra:
-            raise MalformedError(f"{user_label} has as-uid, as-groups or as-user-extra, which require 'as'")
+            raise MalformedKubeconfigError(f"{user_label} has as-uid, as-groups or as-user-extra, which require 'as'")
         return ()
     headers = [("Impersonate-User", name)]
     headers += [("Impersonate-Uid", uid)] if uid else []
@@ -201,7 +201,7 @@ def impersonation(user: Mapping[str, Any], user_label: str) -> tuple[tuple[str, 
         header = f"Impersonate-Extra-{quote(key.lower(), safe=_HEADER_SAFE)}"
         headers += [(header, value) for value in _string_list(values, "as-user-extra", user_label)]
     if not all(value.isascii() and value.isprintable() and value == value.strip() for _header, value in headers):
-        raise MalformedError(
+        raise MalformedKubeconfigError(
             f"an 'as' key of {user_label} contains characters that are invalid in an HTTP header: use ASCII without"
             " leading or trailing spaces"
         )
@@ -210,5 +210,5 @@ def impersonation(user: Mapping[str, Any], user_label: str) -> tuple[tuple[str, 
 
 def _string_list(values: Any, key: str, user_label: str) -> list[str]:
     if not isinstance(values, list) or not all(isinstance(value, str) for value in values):
-        raise MalformedError(f"{key!r} of {user_label} must be a list of strings; write numbers in quotes")
+        raise MalformedKubeconfigError(f"{key!r} of {user_label} must be a list of strings; write numbers in quotes")
     return values

@@ -25,13 +25,13 @@ from .._model.errors import MissingLibraryError, OptionError
 _OPTION = "config.kubeconfig"
 _MAX_BYTES = 16 * 1024 * 1024
 _KINDS = {"clusters": "cluster", "contexts": "context", "users": "user"}
-_PATHS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
+_PATH_KEYS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
 
 Entries = Mapping[str, Optional[Mapping[str, Any]]]
 """Entries by name; None for an entry that has a name and nothing else."""
 
 
-class MalformedError(ValueError):
+class MalformedKubeconfigError(ValueError):
     """A kubeconfig is malformed. The message gives the reason and quotes no value that may be secret."""
 
 
@@ -69,7 +69,7 @@ class _KubeconfigFile:
     entries: Mapping[str, Entries]
 
 
-def source_of(text: str, must_exist: bool) -> KubeconfigSource:
+def parse_kubeconfig_paths(text: str, must_exist: bool) -> KubeconfigSource:
     """Parse one kubeconfig path, or several paths joined as in the KUBECONFIG variable."""
     single_path = os.path.expanduser(text)
     parts = [single_path] if os.path.exists(single_path) else map(os.path.expanduser, text.split(os.pathsep))
@@ -95,7 +95,7 @@ def select_context(source: KubeconfigSource, context: Optional[str]) -> KubeCont
     name = _checked_context(read, context or current, merged["contexts"])
     try:
         return _resolve_context(read, name, merged)
-    except MalformedError as error:
+    except MalformedKubeconfigError as error:
         raise not_a_kubeconfig(read.paths, str(error)) from None
 
 
@@ -111,7 +111,7 @@ def get_string(entry: Mapping[str, Any], key: str, what: str) -> str:
     """
     value = entry.get(key)
     if value is not None and not isinstance(value, str):
-        raise MalformedError(f"{key!r} of {what} is not a string; write it in quotes")
+        raise MalformedKubeconfigError(f"{key!r} of {what} is not a string; write it in quotes")
     return value or ""
 
 
@@ -126,7 +126,7 @@ def _read_files(source: KubeconfigSource) -> Iterator[_KubeconfigFile]:
             raise OptionError(_OPTION, f"{path!r} can't be read: {error.strerror}") from None
         try:
             yield _parse_file(path, content)
-        except MalformedError as error:
+        except MalformedKubeconfigError as error:
             raise not_a_kubeconfig([path], str(error)) from None
 
 
@@ -137,14 +137,14 @@ def _parse_file(path: str, content: bytes) -> _KubeconfigFile:
         path,
         not data,
         get_string(data, "current-context", "the file"),
-        {kind: _entries(data.get(kind), kind, key, base) for kind, key in _KINDS.items()},
+        {kind: _entries_by_name(data.get(kind), kind, key, base) for kind, key in _KINDS.items()},
     )
 
 
 def parse_yaml_mapping(content: bytes, max_bytes: int) -> dict[str, Any]:
-    """Parse a kubeconfig or kuberc file. Errors are raised as :class:`MalformedError` and never quote the content."""
+    """Parse a kubeconfig or kuberc file. A :class:`MalformedKubeconfigError` never quotes the content."""
     if len(content) > max_bytes:
-        raise MalformedError(f"it is larger than {max_bytes >> 20} MiB")
+        raise MalformedKubeconfigError(f"it is larger than {max_bytes >> 20} MiB")
     try:
         import yaml
     except ImportError:
@@ -154,28 +154,28 @@ def parse_yaml_mapping(content: bytes, max_bytes: int) -> dict[str, Any]:
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         place = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
-        raise MalformedError(f"it is not YAML{place}") from None
+        raise MalformedKubeconfigError(f"it is not YAML{place}") from None
     except (ValueError, TypeError, RecursionError):
-        raise MalformedError("it is not YAML") from None
+        raise MalformedKubeconfigError("it is not YAML") from None
     if data is not None and not isinstance(data, dict):
-        raise MalformedError("it contains no mapping")
+        raise MalformedKubeconfigError("it contains no mapping")
     return data or {}
 
 
-def _entries(items: Any, kind: str, key: str, base: str) -> Entries:
+def _entries_by_name(items: Any, kind: str, key: str, base: str) -> Entries:
     if items is None:
         return {}
     if not isinstance(items, list) or not all(isinstance(item, dict) for item in items):
-        raise MalformedError(f"its {kind!r} are not a list of entries with a name")
+        raise MalformedKubeconfigError(f"its {kind!r} are not a list of entries with a name")
     entries: dict[str, Optional[Mapping[str, Any]]] = {}
     for item in items:
         name, entry = get_string(item, "name", f"one of the {kind}"), item.get(key) or {}
         if not name:
-            raise MalformedError(f"one of its {kind} has no name")
+            raise MalformedKubeconfigError(f"one of its {kind} has no name")
         if name in entries:
-            raise MalformedError(f"two of its {kind} have the name {name!r}")
+            raise MalformedKubeconfigError(f"two of its {kind} have the name {name!r}")
         if not isinstance(entry, dict):
-            raise MalformedError(f"{key} {name!r} is not a mapping")
+            raise MalformedKubeconfigError(f"{key} {name!r} is not a mapping")
         entries[name] = _normalize_entry(entry, base, f"{key} {name!r}") if key in item else None
     return entries
 
@@ -183,7 +183,7 @@ def _entries(items: Any, kind: str, key: str, base: str) -> Entries:
 def _normalize_entry(entry: Mapping[str, Any], base: str, what: str) -> Mapping[str, Any]:
     """Return a kubeconfig entry with empty values removed and paths made absolute."""
     settings = {key: value for key, value in entry.items() if value not in (None, "", [], {})}
-    for key in _PATHS:
+    for key in _PATH_KEYS:
         if path := get_string(settings, key, what):
             settings[key] = os.path.join(base, path)
     plugin = settings.get("exec")
@@ -205,22 +205,22 @@ def _checked_context(source: KubeconfigSource, name: str, contexts: Entries) -> 
 
 def _resolve_context(source: KubeconfigSource, name: str, merged: Mapping[str, Entries]) -> KubeContext:
     what = f"context {name!r}"
-    context = _entry(merged, "contexts", name, what)
+    context = _require_entry(merged, "contexts", name, what)
     cluster, user = (get_string(context, key, what) for key in ("cluster", "user"))
     if not cluster:
-        raise MalformedError(f"{what} names no cluster")
-    settings = _entry(merged, "clusters", cluster, what)
+        raise MalformedKubeconfigError(f"{what} names no cluster")
+    settings = _require_entry(merged, "clusters", cluster, what)
     if not get_string(settings, "server", f"cluster {cluster!r}"):
-        raise MalformedError(f"cluster {cluster!r} has no server")
+        raise MalformedKubeconfigError(f"cluster {cluster!r} has no server")
     namespace = get_string(context, "namespace", what) or "default"
-    credentials = _entry(merged, "users", user, what) if user else {}
+    credentials = _require_entry(merged, "users", user, what) if user else {}
     return KubeContext(source, name, namespace, settings, user, credentials)
 
 
-def _entry(merged: Mapping[str, Entries], kind: str, name: str, what: str) -> Mapping[str, Any]:
+def _require_entry(merged: Mapping[str, Entries], kind: str, name: str, what: str) -> Mapping[str, Any]:
     if name not in merged[kind]:
-        raise MalformedError(f"{what} names {name!r}, which is not in its {kind}")
+        raise MalformedKubeconfigError(f"{what} names {name!r}, which is not in its {kind}")
     entry = merged[kind][name]
     if entry is None:
-        raise MalformedError(f"{name!r} in its {kind} has no {_KINDS[kind]!r}")
+        raise MalformedKubeconfigError(f"{name!r} in its {kind} has no {_KINDS[kind]!r}")
     return entry

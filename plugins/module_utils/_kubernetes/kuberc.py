@@ -12,7 +12,7 @@ import os
 import shutil
 from typing import Any, Mapping, Optional
 
-from .kubeconfig_files import MalformedError, parse_yaml_mapping
+from .kubeconfig_files import MalformedKubeconfigError, parse_yaml_mapping
 
 _MAX_BYTES = 1024 * 1024
 
@@ -30,15 +30,15 @@ def why_not_allowed(command: str) -> Optional[str]:
         return None
     try:
         with open(path, "rb") as file:
-            problem = _refusal(command, parse_yaml_mapping(file.read(_MAX_BYTES + 1), _MAX_BYTES))
+            problem = _policy_refusal(command, parse_yaml_mapping(file.read(_MAX_BYTES + 1), _MAX_BYTES))
     except OSError as error:
         problem = f"it cannot be read: {error.strerror}"
-    except MalformedError as error:
+    except MalformedKubeconfigError as error:
         problem = str(error)
     return problem and f"{command!r} is not allowed by the kuberc {path!r}, since {problem}"
 
 
-def _refusal(command: str, preferences: Mapping[str, Any]) -> Optional[str]:
+def _policy_refusal(command: str, preferences: Mapping[str, Any]) -> Optional[str]:
     policy = preferences.get("credentialPluginPolicy") or "AllowAll"
     entries = preferences.get("credentialPluginAllowlist")
     if policy != "Allowlist":

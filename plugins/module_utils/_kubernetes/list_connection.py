@@ -142,7 +142,7 @@ def list_connection(api: ApiConnection) -> Iterator[ListConnection]:
 
     :raises urllib3.exceptions.HTTPError: see :class:`ListConnection`.
     """
-    servers, route = shared(_ConnectionQueues), _route_of(api)
+    servers, route = shared(_ConnectionQueues), _connection_sharing_key(api)
     connection = servers.acquire(route) if servers else None
     kept = None
     try:
@@ -156,6 +156,6 @@ def list_connection(api: ApiConnection) -> Iterator[ListConnection]:
             servers.release(route, kept)
 
 
-def _route_of(api: ApiConnection) -> tuple[Any, ...]:
+def _connection_sharing_key(api: ApiConnection) -> tuple[Any, ...]:
     """Return the key under which a connection may be shared: server, proxy, trusted CAs and client certificate."""
     return api.host, getattr(api.pool, "proxy", None), api.configuration.proxy, api.tls_identity

@@ -24,19 +24,19 @@ from .._io.threads import run_with_timeout, start_daemon_thread
 from .._model.errors import ClusterError, DiscoveryError, OptionError
 from .auth import ApiConnection
 from .credential_plugin import evict_tokens
-from .diagnostics import disconnect_advice, http_error_advice, path_advice, root_cause, status_message, tls_advice
+from .diagnostics import disconnect_advice, http_error_advice, not_found_advice, root_cause, status_message, tls_advice
 from .list_connection import ListConnection, list_connection
-from .resources import RESOURCES, Resource, drop_unused_fields, page_of, peek_continue_token
+from .resources import RESOURCES, Resource, drop_unused_fields, parse_list_page, peek_continue_token
 
 MAX_BYTES = 256 * 1024 * 1024
 MAX_PAGES = 10_000
 MAX_RESTARTS = 3
 MAX_RETRIES = 10
 MAX_RETRY_AFTER = 300.0
-_SECONDS = re.compile(r"[0-9]{1,9}")
-_CHUNK = 1024 * 1024
+_RETRY_AFTER_SECONDS = re.compile(r"[0-9]{1,9}")
+_CHUNK_BYTES = 1024 * 1024
 _ERROR_BYTES = 64 * 1024
-_GONE = 410
+_HTTP_GONE = 410
 _MIN_TIMEOUT = 0.1
 _IDLE_TIMEOUT_FRACTION = 0.2
 """The fraction of the timeout after which a reused connection that sends no response is considered dropped."""
@@ -81,14 +81,14 @@ class ListRequest:
 
     def path(self, continue_token: str = "") -> str:
         # Without resourceVersion the server reads the current state; with 0 it may answer from a stale cache.
-        return self._path({"limit": str(self.page_size)}, continue_token)
+        return self._path_with_query({"limit": str(self.page_size)}, continue_token)
 
     def watch_path(self, version: str, seconds: int) -> str:
         """Return the URL path of a watch that starts after resource version ``version`` and lasts ``seconds``."""
         query = {"watch": "true", "allowWatchBookmarks": "true"}
-        return self._path({**query, "resourceVersion": version, "timeoutSeconds": str(seconds)})
+        return self._path_with_query({**query, "resourceVersion": version, "timeoutSeconds": str(seconds)})
 
-    def _path(self, query: dict[str, str], continue_token: str = "") -> str:
+    def _path_with_query(self, query: dict[str, str], continue_token: str = "") -> str:
         if self.label_selector:
             query["labelSelector"] = self.label_selector
         if self.field_selector:
@@ -123,7 +123,7 @@ def list_all(
         connection
     ) as shared_connection:
         return _read_pages(
-            connection, config, listing, take, partial(_get, connection, listing, shared_connection), pages
+            connection, config, listing, take, partial(_get_page, connection, listing, shared_connection), pages
         )
 
 
@@ -142,7 +142,7 @@ def _read_pages(
         next_page: Optional[Future[ApiResponse]] = None
         for page in range(1, MAX_PAGES + 1):
             answer = next_page.result() if next_page else get(listing.path(token), budget)
-            if answer.status == _GONE and token:
+            if answer.status == _HTTP_GONE and token:
                 break
             if answer.status != 200:
                 raise error_for_response(connection, config, listing, answer)
@@ -150,7 +150,7 @@ def _read_pages(
             # Prefetch the next page: the server needs as long to produce it as this page needs to be decoded.
             peeked_token = "" if page in (pages, MAX_PAGES) else peek_continue_token(answer.body)
             next_page = start_daemon_thread(partial(get, listing.path(peeked_token), budget)) if peeked_token else None
-            items, token = read_page(listing, answer, page_of)
+            items, token = read_page(listing, answer, parse_list_page)
             if next_page and token != peeked_token:
                 raise ApiError(
                     f"{listing.describe()}: a page has two continue tokens; check whether config.host is a proxy", 200
@@ -164,40 +164,40 @@ def _read_pages(
     raise ApiError(
         f"{listing.describe()}: the list expired {MAX_RESTARTS + 1} times in a row before its last page was read (410 "
         "Gone); increase config.page_size",
-        _GONE,
+        _HTTP_GONE,
     )
 
 
-def _get(
+def _get_page(
     connection: ApiConnection, listing: ListRequest, shared_connection: ListConnection, path: str, budget: int
 ) -> ApiResponse:
     """Request one page. Like client-go, honour ``Retry-After``, as long as the timeout allows."""
     deadline = time.monotonic() + listing.timeout
-    answer = _get_once(connection, listing, shared_connection, path, budget)
+    answer = _get_page_once(connection, listing, shared_connection, path, budget)
     for _retry in range(MAX_RETRIES):
         delay = retry_delay(answer.status, answer.headers)
         if delay is None or time.monotonic() + delay >= deadline:
             break
         time.sleep(delay)
         left = max(deadline - time.monotonic(), _MIN_TIMEOUT)
-        answer = _get_once(connection, replace(listing, timeout=left), shared_connection, path, budget)
+        answer = _get_page_once(connection, replace(listing, timeout=left), shared_connection, path, budget)
     return answer
 
 
 def requested_delay(headers: Mapping[str, str]) -> float:
     """Return the seconds in ``Retry-After``, up to MAX_RETRY_AFTER; 0 if the header is missing or a date."""
     text = headers.get("Retry-After") or ""
-    return min(float(text), MAX_RETRY_AFTER) if _SECONDS.fullmatch(text) else 0.0
+    return min(float(text), MAX_RETRY_AFTER) if _RETRY_AFTER_SECONDS.fullmatch(text) else 0.0
 
 
 def retry_delay(status: int, headers: Mapping[str, str]) -> Optional[float]:
     """Return the seconds after which to repeat a request: for a 429 or a 5xx with ``Retry-After``, otherwise None."""
-    if (status == 429 or status >= 500) and _SECONDS.fullmatch(headers.get("Retry-After") or ""):
+    if (status == 429 or status >= 500) and _RETRY_AFTER_SECONDS.fullmatch(headers.get("Retry-After") or ""):
         return requested_delay(headers)
     return None
 
 
-def _get_once(
+def _get_page_once(
     connection: ApiConnection, listing: ListRequest, shared_connection: ListConnection, path: str, budget: int
 ) -> ApiResponse:
     import urllib3
@@ -205,7 +205,7 @@ def _get_once(
     deadline = time.monotonic() + listing.timeout
 
     def request(read_timeout: float = listing.timeout) -> ApiResponse:
-        with send(
+        with send_get_request(
             shared_connection.used_by(connection), path, urllib3.Timeout(total=listing.timeout, read=read_timeout)
         ) as response:
             return read_response(listing, response, budget, deadline)
@@ -228,7 +228,7 @@ def _get_once(
     )
 
 
-def send(connection: ApiConnection, path: str, timeout: Any) -> Any:
+def send_get_request(connection: ApiConnection, path: str, timeout: Any) -> Any:
     """Send a GET request to the API server, and return the response with its body unread.
 
     :param timeout: a ``urllib3.Timeout``.
@@ -256,7 +256,7 @@ def read_response(listing: ListRequest, response: Any, budget: int, deadline: fl
     :raises TimeoutError: the deadline passed.
     """
     limit = budget if response.status == 200 else _ERROR_BYTES
-    body = _body(response, limit, deadline)
+    body = _read_body(response, limit, deadline)
     if len(body) > limit and response.status == 200:
         raise ApiError(
             f"{listing.describe()}: the response is larger than {MAX_BYTES >> 20} MiB; narrow config.selector", 200
@@ -293,14 +293,14 @@ def translated_errors(connection: ApiConnection, what: str, timeout: float) -> I
         raise ApiError(f"{what}: {connection.host}: connection lost: {root_cause(error)}{advice}") from None
 
 
-def _body(response: Any, limit: int, deadline: float) -> bytes:
+def _read_body(response: Any, limit: int, deadline: float) -> bytes:
     chunks: list[bytes] = []
     size = 0
     while size <= limit:
         if time.monotonic() > deadline:
             raise TimeoutError
         # Compression was not requested. Not decompressing keeps the size limit effective.
-        chunk = response.read(min(_CHUNK, limit + 1 - size), decode_content=False)
+        chunk = response.read(min(_CHUNK_BYTES, limit + 1 - size), decode_content=False)
         if not chunk:
             break
         chunks.append(chunk)
@@ -342,11 +342,11 @@ def error_for_response(
         option = selectors[-1] if "field" in message else selectors[0]
         return OptionError(f"config.{option}", f"{config[option]!r} is refused by the API server: {message}")
     problem = f"{listing.describe(verb)}: {connection.host} answered {answer.status}: {message}"
-    advice = f"; {explained}" if explained else _advice(connection, listing, answer, verb)
+    advice = f"; {explained}" if explained else _advice_for_status(connection, listing, answer, verb)
     return ApiError(problem + advice, answer.status, requested_delay(answer.headers))
 
 
-def _advice(connection: ApiConnection, listing: ListRequest, answer: ApiResponse, verb: str) -> str:
+def _advice_for_status(connection: ApiConnection, listing: ListRequest, answer: ApiResponse, verb: str) -> str:
     resource, status = listing.resource, answer.status
     if status == 403:
         return (
@@ -354,7 +354,7 @@ def _advice(connection: ApiConnection, listing: ListRequest, answer: ApiResponse
             f"namespace {listing.namespace!r}"
         )
     if status == 404:
-        return f"; check that the server provides {resource.prefix}, and {path_advice(connection)}"
+        return f"; check that the server provides {resource.prefix}, and {not_found_advice(connection)}"
     if status == 429:
         after = answer.headers.get("Retry-After")
         return "; the server is overloaded" + (f" and asks to wait {after[:20]} s" if after else "")

@@ -16,7 +16,7 @@ from .list_requests import ListRequest, list_all
 from .resources import LABEL
 
 _POD_NAME = re.compile(rf"{LABEL}(?:\.{LABEL})*")
-_PAGE = 100
+_PAGE_SIZE = 100
 _GONE_PHASES = ("Failed", "Succeeded")
 _NO_SELECTORS: Mapping[str, Any] = {"selector": None, "field_selector": None}
 
@@ -31,7 +31,7 @@ class Pod:
 
 
 @dataclass(frozen=True)
-class PodClue:
+class PodNameHints:
     """The clues to a pod in a node's name: the pod's name or IP address, and sometimes its namespace."""
 
     ip: Optional[str] = None
@@ -48,7 +48,7 @@ def is_pod_name(name: Any) -> bool:
     return isinstance(name, str) and len(name) <= 253 and _POD_NAME.fullmatch(name) is not None
 
 
-def pod_clue_of(host: str, mode: str, cluster_domain: str) -> Optional[PodClue]:
+def pod_hints_from_node_name(host: str, mode: str, cluster_domain: str) -> Optional[PodNameHints]:
     """Extract the pod's name or IP address from a node's host name; return None if the name does not fit ``mode``.
 
     :param host: the part of a node's name after the ``@``; untrusted.
@@ -56,15 +56,15 @@ def pod_clue_of(host: str, mode: str, cluster_domain: str) -> Optional[PodClue]:
     """
     if mode == "ip":
         ip = canonical(host)
-        return PodClue(ip) if ip else None
+        return PodNameHints(ip) if ip else None
     domain = re.escape(cluster_domain)
     if mode == "dns":
         match = re.fullmatch(rf"([0-9A-Fa-f-]{{2,45}})\.({LABEL})\.pod\.{domain}", host)
         ip = match and (canonical(match[1].replace("-", ".")) or canonical(match[1].replace("-", ":")))
-        return PodClue(ip, namespace=match[2]) if match and ip else None
+        return PodNameHints(ip, namespace=match[2]) if match and ip else None
     # By default only StatefulSet pods have such names, and their host name is the pod's name.
     match = re.fullmatch(rf"({LABEL})\.{LABEL}\.({LABEL})\.svc\.{domain}", host)
-    return PodClue(pod_name=match[1], namespace=match[2]) if match else None
+    return PodNameHints(pod_name=match[1], namespace=match[2]) if match else None
 
 
 def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], timeout: float) -> Optional[Pod]:
@@ -76,14 +76,14 @@ def find_pod_by_ip(connection: ApiConnection, ip: str, namespaces: list[str], ti
     :raises DiscoveryError: a list could not be read.
     """
     for namespace in namespaces:
-        listing = ListRequest("pods", namespace, None, f"status.podIP={ip}", _PAGE, timeout)
-        for names in list_all(connection, _NO_SELECTORS, listing, _names_of_running):
+        listing = ListRequest("pods", namespace, None, f"status.podIP={ip}", _PAGE_SIZE, timeout)
+        for names in list_all(connection, _NO_SELECTORS, listing, _running_pod_names):
             if names:
                 return Pod(namespace, names[0])
     return None
 
 
-def _names_of_running(pods: list[Any]) -> list[str]:
+def _running_pod_names(pods: list[Any]) -> list[str]:
     try:
         running = [pod["metadata"]["name"] for pod in pods if pod["status"].get("phase") not in _GONE_PHASES]
     except (AttributeError, KeyError, TypeError):

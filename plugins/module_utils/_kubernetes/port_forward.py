@@ -82,9 +82,9 @@ class ApiServer:
             raise PortForwardError(CREDENTIALS_TIMED_OUT) from None
         except ClusterError as error:
             raise PortForwardError(str(error)) from None
-        proxy = _proxy(connection)
+        proxy = _proxy_url(connection)
         host = urlsplit(connection.host).hostname or ""
-        return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, _unresolved))
+        return cls(connection, proxy, [] if proxy else await resolve_host(host, deadline, _resolution_error))
 
     async def websocket(self, pod: Pod, port: int, deadline: float) -> ClientConnection:
         """Open the WebSocket that forwards one port of a pod. Nothing is read from it yet.
@@ -102,7 +102,7 @@ class ApiServer:
         except InvalidStatus as error:
             if error.response.status_code == 401:
                 evict_tokens(self.connection.secrets)
-            problem = self._refusal(pod, error.response)
+            problem = self._describe_refusal(pod, error.response)
             is_gone = is_pod_not_found(bytes(error.response.body or b""), pod.name)
         except ssl.SSLError as error:
             problem = f"TLS with {host} failed: {error}; {tls_advice(self.connection, error)}"
@@ -124,13 +124,15 @@ class ApiServer:
         from websockets.typing import Subprotocol
 
         path = f"/api/v1/namespaces/{pod.namespace}/pods/{pod.name}/portforward?ports={port}"
-        options: dict[str, Any] = {"proxy": self.proxy} if self.proxy else {"sock": await self._socket(deadline)}
+        options: dict[str, Any] = (
+            {"proxy": self.proxy} if self.proxy else {"sock": await self._connect_socket(deadline)}
+        )
         if self.connection.tls:
             options["ssl"] = self.connection.tls
             if self.connection.configuration.tls_server_name:
                 options["server_hostname"] = self.connection.configuration.tls_server_name
         headers = self.connection.headers
-        return await _connector()(
+        return await _websocket_connector()(
             f"ws{self.connection.host[len('http') :]}{path}",
             subprotocols=[Subprotocol("v4.channel.k8s.io")],
             compression=None,
@@ -144,7 +146,7 @@ class ApiServer:
             **options,
         )
 
-    async def _socket(self, deadline: float) -> socket.socket:
+    async def _connect_socket(self, deadline: float) -> socket.socket:
         url = urlsplit(self.connection.host)
         port = url.port or (443 if self.connection.tls else 80)
         failure: Exception = OSError("it has no address")
@@ -155,7 +157,7 @@ class ApiServer:
                 failure = error
         raise failure
 
-    def _refusal(self, pod: Pod, response: Any) -> str:
+    def _describe_refusal(self, pod: Pod, response: Any) -> str:
         status = response.status_code
         problem = f"{self.connection.host} answered {status}: "
         body = bytes(response.body or b"")
@@ -173,7 +175,7 @@ class ApiServer:
 
 
 @functools.lru_cache
-def _connector() -> type[Connect]:
+def _websocket_connector() -> type[Connect]:
     from websockets.asyncio.client import connect
 
     class WithoutRedirects(connect):
@@ -184,14 +186,14 @@ def _connector() -> type[Connect]:
     return WithoutRedirects
 
 
-def _proxy(connection: ApiConnection) -> Optional[str]:
+def _proxy_url(connection: ApiConnection) -> Optional[str]:
     """Return the proxy URL for the API server, or None if there is none or NO_PROXY exempts the host."""
     pool = connection.pool
     used = getattr(pool, "proxy", None) or getattr(pool, "proxy_url", None)
     return connection.configuration.proxy if used else None
 
 
-def _unresolved(problem: str) -> PortForwardError:
+def _resolution_error(problem: str) -> PortForwardError:
     return PortForwardError(f"cannot resolve the API server's address: {problem}; check config.host")
 
 
@@ -200,7 +202,7 @@ def _time_left(deadline: float) -> float:
 
 
 _DATA, _ERROR = b"\x00", b"\x01"
-_CHUNK = 32768
+_CHUNK_BYTES = 32768
 _REFUSED = "Connection refused"
 
 
@@ -216,8 +218,8 @@ class PortForward:
         self.port = port
         self._closed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.problem: Optional[str] = None
-        self.task = asyncio.ensure_future(self._run())
-        self.socket: socket.socket = _Socket(near, self.close)
+        self.task = asyncio.ensure_future(self._relay_data())
+        self.socket: socket.socket = _NotifyingSocket(near, self.close)
         for end in (self.socket, self._inner):
             end.setblocking(False)
 
@@ -248,7 +250,7 @@ class PortForward:
         if not self._closed.done():
             self._closed.set_result(None)
 
-    async def _run(self) -> None:
+    async def _relay_data(self) -> None:
         pumps = [asyncio.ensure_future(way) for way in (self._copy_to_pod(), self._copy_from_pod())]
         try:
             await asyncio.wait([*pumps, self._closed], return_when=asyncio.FIRST_COMPLETED)
@@ -271,7 +273,7 @@ class PortForward:
         loop = asyncio.get_running_loop()
         with contextlib.suppress(OSError, ConnectionClosed):
             while True:
-                data = await loop.sock_recv(self._inner, _CHUNK)
+                data = await loop.sock_recv(self._inner, _CHUNK_BYTES)
                 if not data:
                     break
                 await self._websocket.send(_DATA + data)
@@ -292,7 +294,7 @@ class PortForward:
                 await loop.sock_sendall(self._inner, message[1:])
 
 
-class _Socket(socket.socket):
+class _NotifyingSocket(socket.socket):
     """A socket that calls back when it is closed."""
 
     def __init__(self, sock: socket.socket, on_close: Callable[[], None]) -> None:

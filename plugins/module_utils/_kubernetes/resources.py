@@ -12,7 +12,7 @@ import re
 from typing import Any, NamedTuple
 
 from .._model.errors import DiscoveryError
-from .stream import version_in
+from .stream import resource_version_in
 
 _PEEK_BYTES = 8192
 _LEADING_CONTINUE_TOKEN = re.compile(rb'\{[^{}]*"metadata": ?\{[^{}]*"continue": ?"([\w=-]+)"')
@@ -44,7 +44,7 @@ def is_label(name: Any) -> bool:
     return isinstance(name, str) and _LABEL.fullmatch(name) is not None
 
 
-def page_of(payload: Any, resource: Resource) -> tuple[list[Any], str]:
+def parse_list_page(payload: Any, resource: Resource) -> tuple[list[Any], str]:
     """Return the items of one page of a list, and its continue token (empty on the last page).
 
     :raises DiscoveryError: the payload is not a list of this resource. Missing ``items`` is an error, never an empty
@@ -60,13 +60,13 @@ def page_of(payload: Any, resource: Resource) -> tuple[list[Any], str]:
     return items, token or ""
 
 
-def version_of(payload: Any, resource: Resource) -> str:
+def list_resource_version(payload: Any, resource: Resource) -> str:
     """Return the resourceVersion of a list page, from which a watch can start.
 
     :raises DiscoveryError: the payload is not a list of this resource, or has no valid resourceVersion.
     """
-    page_of(payload, resource)
-    version = version_in(payload.get("metadata"))
+    parse_list_page(payload, resource)
+    version = resource_version_in(payload.get("metadata"))
     if version is None:
         raise DiscoveryError(f"the API server's {resource.kind} has no valid 'resourceVersion'")
     return version

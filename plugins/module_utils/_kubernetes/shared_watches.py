@@ -78,7 +78,7 @@ class _SharedWatch:
             if not failed.done():
                 failed.set_exception(error)
 
-        on_caller_loop = partial(_on_loop, loop)
+        on_caller_loop = partial(_bind_to_event_loop, loop)
         subscriber = _Subscriber(
             values,
             on_caller_loop(changed),
@@ -86,26 +86,26 @@ class _SharedWatch:
             on_caller_loop(reporter.report_working),
             on_caller_loop(fail),
         )
-        self._loop.call_soon_threadsafe(self._join, subscriber)
+        self._loop.call_soon_threadsafe(self._add_subscriber, subscriber)
         try:
             await failed
         finally:
-            self._loop.call_soon_threadsafe(self._leave, subscriber)
+            self._loop.call_soon_threadsafe(self._remove_subscriber, subscriber)
 
-    def _join(self, subscriber: _Subscriber) -> None:
+    def _add_subscriber(self, subscriber: _Subscriber) -> None:
         self._subscribers.append(subscriber)
         if subscriber.values in self._watched:
             subscriber.changed()
             return
-        self._end()
+        self._stop_watching()
         self._watching = asyncio.ensure_future(self._watch())
 
-    def _leave(self, subscriber: _Subscriber) -> None:
+    def _remove_subscriber(self, subscriber: _Subscriber) -> None:
         self._subscribers.remove(subscriber)
         if not self._subscribers:
-            self._end()
+            self._stop_watching()
 
-    def _end(self) -> None:
+    def _stop_watching(self) -> None:
         self._watched = frozenset()
         if self._watching:
             self._watching.cancel()
@@ -113,15 +113,19 @@ class _SharedWatch:
     async def _watch(self) -> None:
         await asyncio.sleep(_SUBSCRIBE_DELAY)
         self._watched = frozenset(subscriber.values for subscriber in self._subscribers)
-        listings = [replace(self._listing, label_selector=one) for one in _selectors(self._labels, self._watched)]
+        listings = [
+            replace(self._listing, label_selector=one) for one in _covering_selectors(self._labels, self._watched)
+        ]
         try:
-            await until_one_fails(Watch(self._config, one, self._changed, self, self._labels).run() for one in listings)
+            await until_one_fails(
+                Watch(self._config, one, self._notify_subscribers, self, self._labels).run() for one in listings
+            )
         except Exception as error:  # whatever the error, each topology must learn that its watch has stopped
             self._watched = frozenset()
             for subscriber in self._subscribers:
                 subscriber.failed(error)
 
-    def _changed(self, changed: AbstractSet[LabelValues]) -> None:
+    def _notify_subscribers(self, changed: AbstractSet[LabelValues]) -> None:
         for subscriber in self._subscribers:
             if not changed or subscriber.values in changed:
                 subscriber.changed()
@@ -135,7 +139,7 @@ class _SharedWatch:
             subscriber.report_working(what)
 
 
-def _selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
+def _covering_selectors(labels: Sequence[str], watched: AbstractSet[LabelValues]) -> Iterator[str]:
     """Yield label selectors that together cover all watched values. They also match other value combinations."""
     ordered = sorted(watched)
     for start in range(0, len(ordered), _MAX_TOPOLOGIES):
@@ -152,7 +156,7 @@ def _short_selectors(labels: Sequence[str], part: Sequence[LabelValues]) -> Iter
         yield selector
 
 
-def _on_loop(loop: asyncio.AbstractEventLoop, function: Callable[..., None]) -> Callable[..., None]:
+def _bind_to_event_loop(loop: asyncio.AbstractEventLoop, function: Callable[..., None]) -> Callable[..., None]:
     """Wrap ``function`` so that each call is scheduled on ``loop``, from any thread."""
 
     def call(*arguments: Any) -> None:
@@ -162,7 +166,7 @@ def _on_loop(loop: asyncio.AbstractEventLoop, function: Callable[..., None]) -> 
     return call
 
 
-class _Registry:
+class _WatchRegistry:
     """The shared watches of this process, and the event loop that runs them (None outside :func:`shared_watches`)."""
 
     def __init__(self) -> None:
@@ -170,7 +174,7 @@ class _Registry:
         self.watches: dict[tuple[Any, ...], _SharedWatch] = {}
 
 
-_registry = _Registry()
+_registry = _WatchRegistry()
 
 
 @contextmanager

@@ -17,9 +17,9 @@ MAX_LINE = 8 * 1024 * 1024
 FIRST_DELAY = 1.0
 MAX_DELAY = 30.0
 BOOKMARK, ERROR = "BOOKMARK", "ERROR"
-_TYPES = ("ADDED", "MODIFIED", "DELETED", BOOKMARK, ERROR)
+_EVENT_TYPES = ("ADDED", "MODIFIED", "DELETED", BOOKMARK, ERROR)
 # The API defines resourceVersion as opaque, but it must be usable in the next request's URL.
-_VERSION = re.compile(r"[\x21-\x7e]{1,256}")
+_RESOURCE_VERSION = re.compile(r"[\x21-\x7e]{1,256}")
 
 
 class InvalidStreamError(Exception):
@@ -59,40 +59,40 @@ class WatchDecoder:
         """
         *ends, rest = data.split(b"\n")
         for end in ends:
-            self._add(end)
+            self._append_to_line(end)
             line, self._line = self._line, bytearray()
             if line.strip():
-                yield event_of(line)
-        self._add(rest)
+                yield parse_watch_event(line)
+        self._append_to_line(rest)
 
-    def _add(self, part: bytes) -> None:
+    def _append_to_line(self, part: bytes) -> None:
         if len(self._line) + len(part) > self._limit:
             raise InvalidStreamError(f"an event is longer than {self._limit >> 20} MiB")
         self._line += part
 
 
-def event_of(line: bytearray) -> WatchEvent:
+def parse_watch_event(line: bytearray) -> WatchEvent:
     """Parse one line of a watch stream; raise GarbledError if it is not an event."""
     try:
         event = json.loads(line)
     except (ValueError, RecursionError):
         raise InvalidStreamError("the stream is not JSON") from None
     type_, object_ = (event.get("type"), event.get("object")) if isinstance(event, dict) else (None, None)
-    if type_ not in _TYPES or not isinstance(object_, dict):
+    if type_ not in _EVENT_TYPES or not isinstance(object_, dict):
         raise InvalidStreamError("the stream contains JSON that is not a watch event")
     if type_ == ERROR:
         return WatchEvent(type_, "", object_)
-    version = version_in(object_.get("metadata"))
+    version = resource_version_in(object_.get("metadata"))
     if version is None:
         raise InvalidStreamError("an event has no valid 'resourceVersion'")
     labels = object_["metadata"].get("labels")
     return WatchEvent(type_, version, {}, labels if isinstance(labels, dict) else {})
 
 
-def version_in(metadata: Any) -> Optional[str]:
+def resource_version_in(metadata: Any) -> Optional[str]:
     """Return the resourceVersion in an object's or list's metadata, or None if it is missing or invalid."""
     version = metadata.get("resourceVersion") if isinstance(metadata, dict) else None
-    return version if isinstance(version, str) and _VERSION.fullmatch(version) else None
+    return version if isinstance(version, str) and _RESOURCE_VERSION.fullmatch(version) else None
 
 
 class Backoff:

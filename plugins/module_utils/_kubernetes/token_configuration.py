@@ -16,7 +16,7 @@ from typing import Any, Mapping, Optional
 from .._model.errors import OptionError
 
 _FILE, _DATA = "certificate-authority", "certificate-authority-data"
-_ADDRESS = ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")
+_ADDRESS_VARIABLES = ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")
 
 
 @dataclass
@@ -68,27 +68,27 @@ def load_service_account(directory: str, configuration: Any) -> str:
     :returns: the service account's namespace.
     :raises OptionError: a variable or a file of the service account is missing.
     """
-    host, port = (os.environ.get(variable) for variable in _ADDRESS)
+    host, port = (os.environ.get(variable) for variable in _ADDRESS_VARIABLES)
     if not host or not port:
-        raise _incomplete_account(f"{' or '.join(_ADDRESS)} is not set")
+        raise _incomplete_account_error(f"{' or '.join(_ADDRESS_VARIABLES)} is not set")
     configuration.host = f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
     configuration.ssl_ca_cert = os.path.join(directory, "ca.crt")
-    _read(configuration.ssl_ca_cert)
-    configuration.api_key = {"authorization": f"Bearer {_read(os.path.join(directory, 'token'))}"}
-    return _read(os.path.join(directory, "namespace"))
+    _read_account_file(configuration.ssl_ca_cert)
+    configuration.api_key = {"authorization": f"Bearer {_read_account_file(os.path.join(directory, 'token'))}"}
+    return _read_account_file(os.path.join(directory, "namespace"))
 
 
-def _read(path: str) -> str:
+def _read_account_file(path: str) -> str:
     try:
         with open(path, encoding="utf-8") as file:
             text = file.read().strip()
     except (OSError, UnicodeError) as error:
         problem = getattr(error, "strerror", None) or "it is not text"
-        raise _incomplete_account(f"{path} can't be read: {problem}") from None
+        raise _incomplete_account_error(f"{path} can't be read: {problem}") from None
     if not text:
-        raise _incomplete_account(f"{path} is empty")
+        raise _incomplete_account_error(f"{path} is empty")
     return text
 
 
-def _incomplete_account(problem: str) -> OptionError:
+def _incomplete_account_error(problem: str) -> OptionError:
     return OptionError("config.kubeconfig", f"is not set, and the pod's service account is unusable: {problem}")

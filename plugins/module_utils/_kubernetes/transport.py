@@ -44,13 +44,13 @@ def create_tls_context(configuration: Any) -> ssl.SSLContext:
     try:
         _load_authorities(context, configuration)
     except (OSError, ValueError) as error:
-        raise _unreadable("the API server's CA certificate", "config.ca_cert", error) from None
+        raise _unreadable_file_error("the API server's CA certificate", "config.ca_cert", error) from None
     try:
         if configuration.cert_file:
             # With an empty password an encrypted key is an error; without one, OpenSSL would prompt at the terminal.
             context.load_cert_chain(configuration.cert_file, configuration.key_file, password="")
     except (OSError, ValueError) as error:
-        raise _unreadable("the client certificate, or its key,", "the kubeconfig's user", error) from None
+        raise _unreadable_file_error("the client certificate, or its key,", "the kubeconfig's user", error) from None
     return context
 
 
@@ -58,10 +58,10 @@ def tls_digest(configuration: Any) -> bytes:
     """Hash all TLS settings. Certificate files are hashed by content, because they are renewed in place."""
     files = (configuration.ssl_ca_cert, configuration.cert_file, configuration.key_file)
     settings = (configuration.verify_ssl, configuration.tls_server_name, getattr(configuration, "ca_cert_data", None))
-    return sha256(repr((*settings, *map(_content_of, files))).encode()).digest()
+    return sha256(repr((*settings, *map(_file_content, files))).encode()).digest()
 
 
-def _content_of(path: Optional[str]) -> object:
+def _file_content(path: Optional[str]) -> object:
     if not path or not os.path.isfile(path):  # a pipe can be read only once
         return path
     try:
@@ -79,7 +79,7 @@ def _load_authorities(context: ssl.SSLContext, configuration: Any) -> None:
         context.load_default_certs()
 
 
-def _unreadable(what: str, where: str, error: Exception) -> DiscoveryError:
+def _unreadable_file_error(what: str, where: str, error: Exception) -> DiscoveryError:
     reason = getattr(error, "reason", None) or getattr(error, "strerror", None) or type(error).__name__
     also = " (or the kubeconfig's certificates)" if where == "config.ca_cert" else ""
     return DiscoveryError(f"{what} can't be read: {reason}; check {where}{also}")

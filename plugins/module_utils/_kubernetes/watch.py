@@ -21,7 +21,7 @@ from .watch_attempt import WatchAttempt, WatchTimeoutError
 MIN_HEALTHY_SECONDS = 1.0
 """Seconds that a stream must stay open to count as healthy. Whatever ends it sooner would end the next one too."""
 _CLOSE_TIMEOUT = 1.0
-_GONE = 410
+_HTTP_GONE = 410
 
 Callback = Callable[[], None]
 LabelValues = Tuple[str, ...]
@@ -109,7 +109,7 @@ class Watch:
         :raises ClusterError: the watch failed, and retrying would not help.
         """
         while True:
-            relay = _CallbackRelay(self._opened, self._changed, self._mark_healthy, self._labels)
+            relay = _CallbackRelay(self._on_stream_opened, self._changed, self._mark_healthy, self._labels)
             attempt = WatchAttempt(
                 self._config,
                 self._listing,
@@ -122,7 +122,7 @@ class Watch:
             self._version = attempt.version
             await asyncio.sleep(self._next_delay(attempt, error))
 
-    def _opened(self) -> None:
+    def _on_stream_opened(self) -> None:
         if self._may_have_missed_events:
             self._may_have_missed_events = False
             self._changed(frozenset())
@@ -145,7 +145,7 @@ class Watch:
             is_routine = isinstance(error, ApiError) and not isinstance(error, WatchTimeoutError) and status is None
             if error is None or is_routine:
                 return 0.0
-        if status == _GONE and (attempt.lasted >= MIN_HEALTHY_SECONDS or not attempt.listed):
+        if status == _HTTP_GONE and (attempt.lasted >= MIN_HEALTHY_SECONDS or not attempt.listed):
             self._version, self._may_have_missed_events = "", True
             return 0.0
         if error is None:
@@ -180,10 +180,10 @@ class _CallbackRelay:
         self._is_over = False
         self._lock = threading.Lock()
         self._values: set[LabelValues] = set()
-        self.connection = AbortableConnection(lambda seconds: self._call(lambda: self._set_time_limit(seconds)))
+        self.connection = AbortableConnection(lambda seconds: self._call_on_loop(lambda: self._set_time_limit(seconds)))
 
     def opened(self) -> None:
-        self._call(self._open)
+        self._call_on_loop(self._deliver_opened)
 
     def changed(self, event: WatchEvent) -> None:
         values = tuple(str(event.labels.get(label, "")) for label in self._labels)
@@ -191,7 +191,7 @@ class _CallbackRelay:
             is_first = not self._values
             self._values.add(values)
         if is_first:
-            self._call(self._change)
+            self._call_on_loop(self._deliver_change)
 
     def end(self) -> None:
         self._is_over = True
@@ -200,7 +200,7 @@ class _CallbackRelay:
                 timer.cancel()
         self.connection.abort()
 
-    def _call(self, callback: Callback) -> None:
+    def _call_on_loop(self, callback: Callback) -> None:
         with contextlib.suppress(RuntimeError):  # the loop is already closed
             self._loop.call_soon_threadsafe(callback)
 
@@ -210,12 +210,12 @@ class _CallbackRelay:
         if not self._is_over:
             self._timer = self._loop.call_later(seconds, self.connection.abort)
 
-    def _open(self) -> None:
+    def _deliver_opened(self) -> None:
         if not self._is_over:
             self._healthy_timer = self._loop.call_later(MIN_HEALTHY_SECONDS, self._on_healthy)
             self._on_opened()
 
-    def _change(self) -> None:
+    def _deliver_change(self) -> None:
         with self._lock:
             values, self._values = frozenset(self._values), set()
         if not self._is_over:

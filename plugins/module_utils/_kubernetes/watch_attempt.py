@@ -19,7 +19,7 @@ from typing import Any, Callable, Mapping, Optional
 
 from .abortable_connection import AbortableConnection
 from .auth import ApiConnection, connect
-from .diagnostics import root_cause, sanitized
+from .diagnostics import root_cause, sanitize_server_message
 from .list_requests import (
     MAX_BYTES,
     ApiError,
@@ -27,15 +27,15 @@ from .list_requests import (
     error_for_response,
     read_page,
     read_response,
-    send,
+    send_get_request,
     translated_errors,
 )
-from .resources import version_of
+from .resources import list_resource_version
 from .stream import BOOKMARK, ERROR, InvalidStreamError, WatchDecoder, WatchEvent
 
 WATCH_TIMEOUT_RANGE = (120, 240)
 """The range of a watch's ``timeoutSeconds``. A random value keeps many watches from reconnecting at once."""
-_CHUNK = 64 * 1024
+_CHUNK_BYTES = 64 * 1024
 
 
 class WatchTimeoutError(ApiError):
@@ -93,7 +93,7 @@ class WatchAttempt:
         try:
             self._abortable.attach_to_pool(pool)
             if self.listed:
-                self.version = self._list(connection)
+                self.version = self._fetch_resource_version(connection)
             self._watch(connection)
         except ApiError:
             if self._abortable.is_past_deadline:
@@ -103,7 +103,7 @@ class WatchAttempt:
             pool.close()
             self._abortable.close()
 
-    def _list(self, connection: ApiConnection) -> str:
+    def _fetch_resource_version(self, connection: ApiConnection) -> str:
         import urllib3
 
         listing = self._listing
@@ -111,11 +111,11 @@ class WatchAttempt:
         deadline = time.monotonic() + listing.timeout
         timeout = urllib3.Timeout(total=listing.timeout)
         translated = translated_errors(connection, listing.describe(), listing.timeout)
-        with translated, send(connection, listing.path(), timeout) as response:
+        with translated, send_get_request(connection, listing.path(), timeout) as response:
             answer = read_response(listing, response, MAX_BYTES, deadline)
         if answer.status != 200:
             raise error_for_response(connection, self._config, listing, answer)
-        return read_page(listing, answer, version_of)
+        return read_page(listing, answer, list_resource_version)
 
     def _watch(self, connection: ApiConnection) -> None:
         import urllib3
@@ -126,7 +126,7 @@ class WatchAttempt:
         self._abortable.set_time_limit(listing.timeout)
         with translated_errors(connection, listing.describe("watch"), listing.timeout):
             path = listing.watch_path(self.version, seconds)
-            response = send(connection, path, urllib3.Timeout(connect=listing.timeout, read=stream_timeout))
+            response = send_get_request(connection, path, urllib3.Timeout(connect=listing.timeout, read=stream_timeout))
             if response.status != 200:
                 with response:
                     answer = read_response(listing, response, MAX_BYTES, time.monotonic() + listing.timeout)
@@ -135,26 +135,28 @@ class WatchAttempt:
             self._abortable.set_time_limit(stream_timeout)
             self.opened_at = time.monotonic()
             self._opened()
-            self._read(connection, response)
+            self._read_stream(connection, response)
 
-    def _read(self, connection: ApiConnection, response: Any) -> None:
+    def _read_stream(self, connection: ApiConnection, response: Any) -> None:
         import urllib3
 
-        decoder, read = WatchDecoder(), _reader(response)
+        decoder, read = WatchDecoder(), _chunk_reader(response)
         what = f"{self._listing.describe('watch')}: {connection.host}"
         try:
             while data := read():
                 for event in decoder.feed(data):
-                    self._handle(connection, event)
+                    self._handle_event(connection, event)
         except InvalidStreamError as error:
             raise ApiError(f"{what}: {error}; check that config.host is the API server and not a proxy", 200) from None
         except (OSError, ValueError, http.client.HTTPException, urllib3.exceptions.HTTPError) as error:
             raise ApiError(f"{what}: connection lost: {root_cause(error)}") from None
 
-    def _handle(self, connection: ApiConnection, event: WatchEvent) -> None:
+    def _handle_event(self, connection: ApiConnection, event: WatchEvent) -> None:
         if event.type == ERROR:
             problem = f"{self._listing.describe('watch')}: {connection.host} ended the watch with {event.code}: "
-            raise ApiError(problem + sanitized(connection, event.status.get("message")), event.code or 500)
+            raise ApiError(
+                problem + sanitize_server_message(connection, event.status.get("message")), event.code or 500
+            )
         self.version = event.version
         if event.type != BOOKMARK:
             self._changed(event)
@@ -171,8 +173,8 @@ class WatchAttempt:
         )
 
 
-def _reader(response: Any) -> Callable[[], bytes]:
+def _chunk_reader(response: Any) -> Callable[[], bytes]:
     """Return a function that reads the bytes available so far. Compression was not requested, so none is undone."""
     if hasattr(response, "read1"):
-        return lambda: bytes(response.read1(_CHUNK, decode_content=False))
-    return lambda: bytes(response._fp.read1(_CHUNK))  # urllib3 before 2.2
+        return lambda: bytes(response.read1(_CHUNK_BYTES, decode_content=False))
+    return lambda: bytes(response._fp.read1(_CHUNK_BYTES))  # urllib3 before 2.2

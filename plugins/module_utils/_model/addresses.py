@@ -29,7 +29,7 @@ class Prefix(NamedTuple):
     length: int
 
 
-_MAPPED = Prefix(0xFFFF, 96)
+_IPV4_MAPPED_PREFIX = Prefix(0xFFFF, 96)
 _NAT64 = Prefix(0x0064FF9B << 64, 96)
 # RFC 8215
 _LOCAL_NAT64 = Prefix(0x0064FF9B0001, 48)
@@ -37,13 +37,13 @@ _LOCAL_NAT64 = Prefix(0x0064FF9B0001, 48)
 _PREFIX_LENGTHS = (32, 40, 48, 56, 64, 96)
 # RFC 7050: 192.0.0.170 and 192.0.0.171, from which a DNS64 resolver synthesises the AAAA records of ipv4only.arpa.
 _IPV4_ONLY = (0xC00000AA, 0xC00000AB)
-_IPV4 = (1 << 32) - 1
+_IPV4_MASK = (1 << 32) - 1
 _LOW_56_BITS = (1 << 56) - 1
 _MAY_BE_ADDRESS = re.compile(r"[0-9.]+$|[0-9A-Fa-f]*:").match
 # Fast checks on the text of an address, which avoid parsing it in the common cases.
-_BYTES = frozenset(map(str, range(256)))
-_GROUP = "[1-9a-f][0-9a-f]{0,3}"
-_WITHOUT_ZEROS = re.compile(f"{_GROUP}(?::{_GROUP})*(?:::(?:{_GROUP}(?::{_GROUP})*)?)?")
+_IPV4_OCTETS = frozenset(map(str, range(256)))
+_IPV6_GROUP = "[1-9a-f][0-9a-f]{0,3}"
+_WITHOUT_ZEROS = re.compile(f"{_IPV6_GROUP}(?::{_IPV6_GROUP})*(?:::(?:{_IPV6_GROUP}(?::{_IPV6_GROUP})*)?)?")
 _MAY_BE_UNUSABLE = re.compile(r"0\.|2[235]|::$|::ffff:|f[ef]", re.IGNORECASE).match
 
 
@@ -65,8 +65,8 @@ def format_address(ip: Ip) -> str:
     version, number = ip
     if version == 4:
         return socket.inet_ntop(socket.AF_INET, number.to_bytes(4, "big"))
-    if _has_prefix(number, _MAPPED):
-        return f"::ffff:{format_address(Ip(4, number & _IPV4))}"
+    if _has_prefix(number, _IPV4_MAPPED_PREFIX):
+        return f"::ffff:{format_address(Ip(4, number & _IPV4_MASK))}"
     return str(ipaddress.IPv6Address(number))
 
 
@@ -84,7 +84,7 @@ def canonical(text: Any) -> Optional[str]:
 
 def _is_plain_ipv4(text: str) -> bool:
     parts = text.split(".", 4)
-    return len(parts) == 4 and _BYTES.issuperset(parts)
+    return len(parts) == 4 and _IPV4_OCTETS.issuperset(parts)
 
 
 def _is_plain_ipv6(text: str) -> bool:
@@ -117,13 +117,13 @@ def normalize_address(text: str) -> str:
 def why_unusable(ip: Ip) -> Optional[str]:
     """Return why no host can be reached at an address, or None if the address is usable."""
     version, number = ip
-    if version == 6 and not _has_prefix(number, _MAPPED):
+    if version == 6 and not _has_prefix(number, _IPV4_MAPPED_PREFIX):
         if number >> 118 == 0x3FA:
             return "a link-local address is unusable without a zone ID"
         is_not_unicast = not number or number >> 120 == 0xFF
     else:
-        number &= _IPV4
-        is_not_unicast = number in (0, _IPV4) or number >> 28 == 0xE
+        number &= _IPV4_MASK
+        is_not_unicast = number in (0, _IPV4_MASK) or number >> 28 == 0xE
     # Unspecified, multicast, broadcast. DNS filters answer a blocked name with 0.0.0.0 or ::
     return "it is not a unicast address" if is_not_unicast else None
 
@@ -142,16 +142,16 @@ def embedded_ipv4(number: int, prefixes: Sequence[Prefix] = ()) -> Iterator[int]
 
     :param prefixes: the network's own NAT64 prefixes, in addition to the well-known ones.
     """
-    if _has_prefix(number, _MAPPED) or _has_prefix(number, _NAT64):
-        yield number & _IPV4
+    if _has_prefix(number, _IPV4_MAPPED_PREFIX) or _has_prefix(number, _NAT64):
+        yield number & _IPV4_MASK
     elif _has_prefix(number, _LOCAL_NAT64):
-        yield from (_embedded(number, length) for length in _PREFIX_LENGTHS if length >= _LOCAL_NAT64.length)
-    yield from (_embedded(number, prefix.length) for prefix in prefixes if _has_prefix(number, prefix))
+        yield from (_extract_ipv4(number, length) for length in _PREFIX_LENGTHS if length >= _LOCAL_NAT64.length)
+    yield from (_extract_ipv4(number, prefix.length) for prefix in prefixes if _has_prefix(number, prefix))
 
 
 def possible_embedded_ipv4(number: int) -> Sequence[int]:
     """Return the IPv4 addresses that an IPv6 address would represent under each prefix length of RFC 6052."""
-    return [_embedded(number, length) for length in _PREFIX_LENGTHS]
+    return [_extract_ipv4(number, length) for length in _PREFIX_LENGTHS]
 
 
 def nat64_prefixes(synthesized: Iterable[str]) -> list[Prefix]:
@@ -164,16 +164,16 @@ def nat64_prefixes(synthesized: Iterable[str]) -> list[Prefix]:
         Prefix(number >> (128 - length), length)
         for number in numbers
         for length in _PREFIX_LENGTHS
-        if _embedded(number, length) in _IPV4_ONLY
+        if _extract_ipv4(number, length) in _IPV4_ONLY
     }
     return sorted(found)
 
 
-def _embedded(number: int, length: int) -> int:
+def _extract_ipv4(number: int, length: int) -> int:
     """Extract the embedded IPv4 address. Bits 64 to 71 are skipped unless the prefix covers them (RFC 6052, 2.2)."""
     if length > 64:
-        return number >> (96 - length) & _IPV4
-    return (number >> 64 << 56 | number & _LOW_56_BITS) >> (88 - length) & _IPV4
+        return number >> (96 - length) & _IPV4_MASK
+    return (number >> 64 << 56 | number & _LOW_56_BITS) >> (88 - length) & _IPV4_MASK
 
 
 def _has_prefix(number: int, prefix: Prefix) -> bool:

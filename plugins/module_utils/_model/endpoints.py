@@ -78,7 +78,7 @@ def has_credentials(text: str) -> bool:
     return ":" in text.rpartition("@")[0]
 
 
-def with_whole_passwords(entries: Sequence[Any]) -> list[Any]:
+def rejoin_split_passwords(entries: Sequence[Any]) -> list[Any]:
     """Rejoin the parts of each URL that was split at a comma in its password, so that has_credentials finds it.
 
     A part such as ``https://kv1.example.net:2379`` is a URL of its own, and ``https://root:12`` is not.

@@ -134,7 +134,7 @@ class AbsenceCounter:
             returns = {
                 absent.since: Reappearance(name, absent.since, now) for name, absent in back.items() if absent.ran
             }
-            self._detect_samples(returns.values(), now)
+            self._detect_partial_answers(returns.values(), now)
 
     def record_members(self, members: AbstractSet[str], alive: AbstractSet[str], was_poll: bool) -> None:
         """Record the cluster's members, as observed right after a discovery.
@@ -163,11 +163,11 @@ class AbsenceCounter:
         polls = self.polls
         return Absence(
             {name: polls.counted - absent.counted_from for name, absent in polls.missing.items()},
-            polls.proof if self._period and self._is_sampled(now) else "",
+            polls.proof if self._period and self._has_recent_partial_answers(now) else "",
             {name: now - absent.since for name, absent in polls.missing.items()},
         )
 
-    def _is_sampled(self, now: float) -> bool:
+    def _has_recent_partial_answers(self, now: float) -> bool:
         return self.polls.sampled_until is not None and now < self.polls.sampled_until
 
     def _drop_old_history(self, now: float) -> None:
@@ -177,8 +177,8 @@ class AbsenceCounter:
         del polls.lists[: max(current[-1] if current else 0, len(polls.lists) - _MAX_LISTS)]
         polls.returns = [one for one in polls.returns if one.back >= now - _HOUR][-_MAX_RETURNS:]
 
-    def _detect_samples(self, returns: Iterable[Reappearance], now: float) -> None:
-        if self._is_sampled(now):
+    def _detect_partial_answers(self, returns: Iterable[Reappearance], now: float) -> None:
+        if self._has_recent_partial_answers(now):
             return
         polls = self.polls
         for one in returns:

@@ -19,7 +19,7 @@ MAX_FRESH_ANSWER_WAIT = 60.0
 """The maximum number of seconds that a run waits for each uncached confirmation."""
 _MIN_QUERY_GAP = 1.5
 """The minimum seconds between two queries whose TTLs can be compared. TTLs are whole seconds, and answers take time."""
-_MARGIN = 0.5
+_MARGIN_SECONDS = 0.5
 """Extra seconds to wait after a TTL expires, so that the cache is sure to query its source again."""
 _ASSUMED_TTL = 30.0
 """The TTL assumed for a query until a longer one is seen. CoreDNS is commonly configured with this value."""
@@ -94,8 +94,8 @@ def delay_until_fresh(later: Discovery, before: Discovery) -> float:
     since = max(one.asked for one in later.answers) - min(one.asked for one in before.answers)
     if since < _MIN_QUERY_GAP:
         # Too early to distinguish a cached answer from a fresh one with the same TTL.
-        return _MIN_QUERY_GAP + _MARGIN - since
-    return max(_MIN_QUERY_GAP, *(one.ttl for one in later.answers)) + _MARGIN
+        return _MIN_QUERY_GAP + _MARGIN_SECONDS - since
+    return max(_MIN_QUERY_GAP, *(one.ttl for one in later.answers)) + _MARGIN_SECONDS
 
 
 def union_if_sampled(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
@@ -106,11 +106,11 @@ def union_if_sampled(discoveries: Sequence[Discovery]) -> Optional[Discovery]:
     for index, one in enumerate(discoveries):
         for other in discoveries[:index]:
             if one.names - other.names and other.names - one.names:
-                return _union(discoveries, min(other.names - one.names), min(one.names - other.names))
+                return _merge_discoveries(discoveries, min(other.names - one.names), min(one.names - other.names))
     return None
 
 
-def _union(discoveries: Sequence[Discovery], first_only: str, then_only: str) -> Discovery:
+def _merge_discoveries(discoveries: Sequence[Discovery], first_only: str, then_only: str) -> Discovery:
     newest_first = [node for discovery in reversed(discoveries) for node in discovery.nodes]
     reason = (
         f"consecutive answers list different nodes ({first_only} only in one, {then_only} only in a later one). "

@@ -58,7 +58,7 @@ def reasons_not_whole(observation: Observation, rules: Rules) -> Iterator[str]:
         if table.partitions is None:
             yield f"{table.system.name} on {name} did not report in time whether it is partitioned"
         elif table.partitions:
-            peers = _abbreviate(sorted(table.partitions))
+            peers = _abbreviate_names(sorted(table.partitions))
             yield f"{table.system.name} on {name} reports that it is partitioned from {peers}: {table.system.to_heal}"
 
 
@@ -70,9 +70,9 @@ def _describe_table_owners(observation: Observation) -> str:
     """Return a clause that names the strictest system and the members that hold its table."""
     system = _strictest_system(observation)
     names = [name for name, table in observation.tables.items() if table.system == system]
-    return f"{system.name} keeps its own member table on {_abbreviate(names)}"
+    return f"{system.name} keeps its own member table on {_abbreviate_names(names)}"
 
 
-def _abbreviate(names: Sequence[str]) -> str:
+def _abbreviate_names(names: Sequence[str]) -> str:
     shown = ", ".join(names[:_MAX_NAMES])
     return shown if len(names) <= _MAX_NAMES else f"{shown} and {len(names) - _MAX_NAMES} more"

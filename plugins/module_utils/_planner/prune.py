@@ -35,12 +35,12 @@ def prune_actions(
 ) -> Iterator[Action]:
     """Yield the decision for each undesired member that is linked to a desired node, ordered by name."""
     candidates = []
-    other_names = _other_names(discovery, observation)
+    other_names = _names_answered_as(discovery, observation)
     unmatched = {loose_name(name): name for name in sorted(discovery.names - observation.members)}
     for name in sorted(undesired_members(discovery, observation)):
         verdict = (
             _kept_as_exempt(name, observation, policy)
-            or (_refuse(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
+            or (_refuse_prune(name, Reason.MAINTENANCE, maintenance[name]) if name in maintenance else None)
             or _refused_by_source(observation.listed_as(name, absence.known), name, discovery, policy, absence)
             or _refused_individually(name, discovery, observation, policy, rules, other_names, unmatched)
             or _refused_until_absent(name, observation, policy, absence)
@@ -56,19 +56,21 @@ def prune_actions(
     if limit_refusal and limit_refusal[0] != Reason.MIN_NODES:
         too_few = {}
     polls = [one for one in (*earlier, discovery) if one.status != COMPLETE or one.nodes or policy.allow_empty]
-    confirmed = [name for name, _why in candidates if _confirmations(name, polls) >= policy.confirmations]
+    confirmed = [name for name, _why in candidates if _count_confirmations(name, polls) >= policy.confirmations]
     going = frozenset(confirmed).difference(name for name, verdict in candidates if verdict or name in too_few)
     why = f"the source does not list the member{_DELETE_DATABASE_ADVICE if rules.comes_back else ''}"
     for name, verdict in candidates:
         if name in too_few:
-            yield _refuse(name, Reason.TOO_FEW_DESIRED, too_few[name])
+            yield _refuse_prune(name, Reason.TOO_FEW_DESIRED, too_few[name])
         elif limit_refusal:
-            yield _refuse(name, *limit_refusal)
+            yield _refuse_prune(name, *limit_refusal)
         elif verdict:
             yield verdict
         elif name not in going:
             needed = f"the member must be absent from {policy.confirmations} complete discoveries in a row"
-            yield _refuse(name, Reason.UNCONFIRMED, f"{needed} (policy.confirmations). A converge run performs them")
+            yield _refuse_prune(
+                name, Reason.UNCONFIRMED, f"{needed} (policy.confirmations). A converge run performs them"
+            )
         else:
             yield from rules.removals(name, going, observation, why)
 
@@ -99,7 +101,7 @@ def _kept_as_exempt(name: str, observation: Observation, policy: Policy) -> Opti
         return Action(
             KEEP, name, Reason.OUT_OF_SCOPE, detail=f"the member is outside policy.scope ({', '.join(policy.scope)})"
         )
-    if any(_protects(pattern, own) for own in names for pattern in policy.protect):
+    if any(_is_protected(pattern, own) for own in names for pattern in policy.protect):
         return Action(
             KEEP, name, Reason.PROTECTED, detail=f"the member matches policy.protect ({', '.join(policy.protect)})"
         )
@@ -108,7 +110,7 @@ def _kept_as_exempt(name: str, observation: Observation, policy: Policy) -> Opti
     return None
 
 
-def _protects(pattern: str, name: str) -> bool:
+def _is_protected(pattern: str, name: str) -> bool:
     """Return True if a ``protect`` pattern matches any spelling of the name, or just its host."""
     if fnmatchcase(name, pattern):
         return True
@@ -123,34 +125,36 @@ def _refused_by_source(
 ) -> Optional[Action]:
     """Return a refusal if pruning is off or the source does not prove that the member is gone."""
     if not policy.prune:
-        return _refuse(name, Reason.PRUNE_OFF, "pruning is turned off. To remove the member, set policy.prune: true")
+        return _refuse_prune(
+            name, Reason.PRUNE_OFF, "pruning is turned off. To remove the member, set policy.prune: true"
+        )
     if not discovery.authoritative and not policy.prune_unauthoritative:
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.UNAUTHORITATIVE,
             "this strategy cannot list every node, so the member may still be wanted. To prune anyway, set "
             "policy.prune_unauthoritative: true",
         )
     if not policy.scope:
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.NO_SCOPE,
             "no member may be pruned without a scope. Set policy.scope to the names that may be pruned, such as "
             "['app@*'] or ['web*']",
         )
     if discovery.samples or absence.samples:
-        return _refuse(name, Reason.SAMPLES, absence.samples or "; ".join(discovery.reasons))
+        return _refuse_prune(name, Reason.SAMPLES, absence.samples or "; ".join(discovery.reasons))
     if discovery.status != COMPLETE:
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.PARTIAL,
             f"the discovery is {discovery.status}, and pruning waits for a complete one: "
             f"{'; '.join(discovery.reasons)}",
         )
     if listed_as in absence.claimed:
-        return _refuse(name, Reason.CLAIMED, _claim_message(absence.claimed[listed_as]))
+        return _refuse_prune(name, Reason.CLAIMED, _claim_message(absence.claimed[listed_as]))
     if listed_as in discovery.still_running:
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.STILL_RUNNING,
             "the source does not list the member, but its pod is still running or starting. Pruning waits until the "
@@ -182,35 +186,37 @@ def _refused_individually(
 ) -> Optional[Action]:
     why_not = why_no_disconnect(observation, rules)
     if why_not:
-        return _refuse(name, Reason.OTHER_MEMBERSHIP, why_not)
+        return _refuse_prune(name, Reason.OTHER_MEMBERSHIP, why_not)
     blocker = rules.removal_blocker(observation)
     if blocker:
-        return _refuse(name, *blocker)
+        return _refuse_prune(name, *blocker)
     if name in other_names:
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.OTHER_NAME,
             "a desired node answers under this name, so the member is probably that node. Check "
             "config.node_basename and config.mode",
         )
-    misspelt = _misspelt_as(observation.names_of(name), unmatched)
+    misspelt = _listed_spelling_of(observation.names_of(name), unmatched)
     if misspelt:
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.OTHER_NAME,
             f"the source lists {misspelt!r}, which may be a misspelling of this member. Correct that entry",
         )
     unsteady = rules.member_obstacle(name, observation)
     if unsteady:
-        return _refuse(name, *unsteady)
+        return _refuse_prune(name, *unsteady)
     if name not in observation.alive:
         # For a member table, the rules have already checked that a majority of voters is running and agrees.
         return None if rules.keeps_table else _refused_without_majority(name, discovery, observation)
     if not (rules.reversible if policy.prune_live is None else policy.prune_live):
-        return _refuse(name, Reason.PRUNE_LIVE, "the member is still running. Stop it, or set policy.prune_live: true")
+        return _refuse_prune(
+            name, Reason.PRUNE_LIVE, "the member is still running. Stop it, or set policy.prune_live: true"
+        )
     if rules.leaves_itself and name not in observation.views:
         why = observation.unreachable.get(name)
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.NO_ANSWER,
             f"the member is unreachable ({why.reason if why else 'it was not queried'}), and disconnecting it from "
@@ -223,7 +229,7 @@ def _refused_individually(
 def _refused_until_absent(name: str, observation: Observation, policy: Policy, absence: Absence) -> Optional[Action]:
     if observation.member_table and not absence.clock:
         # Without stored state, a later run would also not know about a removal whose outcome is unknown.
-        return _refuse(
+        return _refuse_prune(
             name,
             Reason.NO_MEMORY,
             absence.state_problem
@@ -244,11 +250,11 @@ def _refused_until_absent(name: str, observation: Observation, policy: Policy, a
             "duration that covers the period and at least four discoveries. If every answer of the source lists all "
             "nodes, set policy.absent_for: 0"
         )
-        return _refuse(name, Reason.NOT_YET, detail)
+        return _refuse_prune(name, Reason.NOT_YET, detail)
     since = (
         f"missing since {absence.clock(absence.elapsed[listed_as])}" if listed_as in absence.elapsed else "not listed"
     )
-    return _refuse(
+    return _refuse_prune(
         name, Reason.NOT_YET, f"{since}, can be pruned at {absence.clock(missing - needed)} at the earliest: {counted}"
     )
 
@@ -258,7 +264,7 @@ def _refused_without_majority(name: str, discovery: Discovery, observation: Obse
     answering = discovery.names.intersection(observation.views)
     if not discovery.nodes or 2 * len(answering) > len(discovery.nodes):
         return None
-    return _refuse(
+    return _refuse_prune(
         name,
         Reason.NO_ANSWER,
         f"only {len(answering)} of {len(discovery.nodes)} desired nodes respond, too few to confirm that the member "
@@ -331,7 +337,7 @@ def _refused_as_minority(
     return refusals
 
 
-def _other_names(discovery: Discovery, observation: Observation) -> frozenset[str]:
+def _names_answered_as(discovery: Discovery, observation: Observation) -> frozenset[str]:
     """Return the names under which desired nodes answered instead of their listed names.
 
     An example is another spelling of the same IP address.
@@ -340,7 +346,7 @@ def _other_names(discovery: Discovery, observation: Observation) -> frozenset[st
     return frozenset(why.answers_as for why in found if why and why.answers_as)
 
 
-def _misspelt_as(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
+def _listed_spelling_of(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
     """Return a listed name that is another spelling of one of a member's names.
 
     :param unmatched: the listed names that no member has, by their :func:`loose_name`.
@@ -357,7 +363,7 @@ def _differ_in_port(one: str, other: str) -> bool:
     return one.count(":") == other.count(":") == 1 and one.partition(":")[2] != other.partition(":")[2]
 
 
-def _confirmations(name: str, discoveries: Sequence[Discovery]) -> int:
+def _count_confirmations(name: str, discoveries: Sequence[Discovery]) -> int:
     confirmed = 0
     for one in reversed(discoveries):
         if one.status != COMPLETE or name in one.names:
@@ -366,5 +372,5 @@ def _confirmations(name: str, discoveries: Sequence[Discovery]) -> int:
     return confirmed
 
 
-def _refuse(name: str, reason: Reason, detail: str) -> Action:
+def _refuse_prune(name: str, reason: Reason, detail: str) -> Action:
     return Action(REFUSE, name, reason, refused=PRUNE, detail=detail)

@@ -69,7 +69,7 @@ _core_logger.propagate = False  # the root logger would write unmasked lines to 
 
 
 @contextmanager
-def capture(topology: str, mask: Callable[[str], str]) -> Iterator[CapturedLog]:
+def capture_log(topology: str, mask: Callable[[str], str]) -> Iterator[CapturedLog]:
     """Collect what this thread and its asyncio tasks log."""
     _core_logger.setLevel(logging.DEBUG)
     captured = CapturedLog(topology, mask)
@@ -103,15 +103,17 @@ def log_discovery(discovery: Discovery) -> None:
     for node in discovery.nodes:
         log.debug("discovered %s%s: %s", node.name, f" at {node.address}" if node.address else "", node.state)
     if discovery.still_running:
-        log.debug("the cross-check still lists %s", _names(discovery.still_running))
+        log.debug("the cross-check still lists %s", _join_names(discovery.still_running))
 
 
 def log_observation(observation: Observation) -> None:
     if not log.isEnabledFor(logging.DEBUG):
         return
     for name, view in sorted(observation.views.items()):
-        down = f"; down: {_names(view.down)}" if view.down else ""
-        log.debug("%s reports peers: %s%s%s", name, _names(view.linked), down, "; stopping" if view.stopping else "")
+        down = f"; down: {_join_names(view.down)}" if view.down else ""
+        log.debug(
+            "%s reports peers: %s%s%s", name, _join_names(view.linked), down, "; stopping" if view.stopping else ""
+        )
     for name, why in sorted(observation.unreachable.items()):
         log.debug("%s is unreachable: %s", name, why.reason)
     table = observation.member_table
@@ -127,7 +129,9 @@ def log_plan(plan: Plan) -> None:
     if not log.isEnabledFor(logging.DEBUG):
         return
     for action in plan.actions:
-        log.debug("decision: %s (%s)%s", _describe(action), action.reason, action.detail and f": {action.detail}")
+        log.debug(
+            "decision: %s (%s)%s", _describe_action(action), action.reason, action.detail and f": {action.detail}"
+        )
     for doubt in plan.blockers:
         log.debug("not whole: %s", doubt)
     if not plan.actions:
@@ -137,13 +141,13 @@ def log_plan(plan: Plan) -> None:
 def log_outcome(action: Action, outcome: Outcome, seconds: float) -> None:
     """Log the outcome of a driver operation, which came ``seconds`` after the start of its stage."""
     reason = "" if isinstance(outcome, Done) else f": {outcome.reason}"
-    log.debug("%s: %s after %.3f s%s", _describe(action), type(outcome).__name__.lower(), seconds, reason)
+    log.debug("%s: %s after %.3f s%s", _describe_action(action), type(outcome).__name__.lower(), seconds, reason)
 
 
-def _describe(action: Action) -> str:
+def _describe_action(action: Action) -> str:
     verb = f"{action.kind} {action.refused} of" if action.refused else action.kind
     return f"{verb} {action.node}" + (f" on {action.observer}" if action.observer else "")
 
 
-def _names(names: Iterable[str]) -> str:
+def _join_names(names: Iterable[str]) -> str:
     return ", ".join(sorted(names)) or "none"

@@ -22,7 +22,7 @@ from .timing import Backoff, LoopTiming, wait_until_due
 
 _GRACE_PERIOD = 120.0
 """Seconds for the last run to finish after the duration is over."""
-HEARTBEAT = 300.0
+HEARTBEAT_SECONDS = 300.0
 """Seconds between two ``alive`` events."""
 
 
@@ -69,7 +69,7 @@ class Loop:
         :raises RoundAborted: the last run was aborted, or did not finish in time.
         """
         self._history.announce("started", self._timing.text)
-        heartbeat = asyncio.ensure_future(self._heartbeat())
+        heartbeat = asyncio.ensure_future(self._emit_heartbeats())
         why = "interrupted"
         try:
             await self._run_with_deadline()
@@ -81,9 +81,9 @@ class Loop:
             heartbeat.cancel()
             self._history.announce("ended", f"{why}; {self._history.status}; {self._history.totals}")
 
-    async def _heartbeat(self) -> None:
+    async def _emit_heartbeats(self) -> None:
         while True:
-            await asyncio.sleep(HEARTBEAT)
+            await asyncio.sleep(HEARTBEAT_SECONDS)
             self._history.announce("alive", self._history.status)
 
     async def _run_with_deadline(self) -> None:
@@ -101,9 +101,9 @@ class Loop:
 
     async def _run_with_watch(self) -> None:
         if not self._timing.watch:
-            await self._repeat()
+            await self._repeat_runs()
             return
-        running = asyncio.ensure_future(self._repeat())
+        running = asyncio.ensure_future(self._repeat_runs())
         watching = asyncio.ensure_future(watch(self._source, self._changed.set, self._history.note))
         try:
             await asyncio.wait({running, watching}, return_when=asyncio.FIRST_COMPLETED)
@@ -114,14 +114,14 @@ class Loop:
                 with contextlib.suppress(asyncio.CancelledError):
                     await task
 
-    async def _repeat(self) -> None:
+    async def _repeat_runs(self) -> None:
         now = asyncio.get_running_loop().time
         end = now() + self._timing.duration
         while True:
             began = now()
             self._changed.clear()
             await self._run_once()
-            due = min(began + self._delay(), end)
+            due = min(began + self._next_run_delay(), end)
             if await wait_until_due(self._changed, began, due) >= end:
                 return
 
@@ -143,7 +143,7 @@ class Loop:
         finally:
             self._history.run_ended(problem, self._reconciler.state_problems)
 
-    def _delay(self) -> float:
+    def _next_run_delay(self) -> float:
         """Return the seconds until the next run. Failures are retried with backoff, since a node may be starting."""
         succeeded = not self._history.problem and not self._history.record.could_connect
         return self._retries.pause(succeeded, self._timing.pause(self._reconciler.ttl))

@@ -126,18 +126,18 @@ class Reconciler:
             observation = await self._observe(discovery)
             draft = self._plan(discovery, (), observation)
             if not _is_settled(draft.plan):
-                draft = self._plan(discovery, (), await self._settle(discovery, ()))
+                draft = self._plan(discovery, (), await self._wait_until_settled(discovery, ()))
             self._record_first_draft(draft)
             had_work = _has_work(draft.plan)
 
             # One discovery does not prove that a member is gone.
             if mode is not Mode.INSPECT and _is_unconfirmed(draft.plan):
-                discovery, earlier = await self._confirm(discovery)
-                draft = self._plan(discovery, earlier, await self._settle(discovery, earlier))
+                discovery, earlier = await self._confirm_discovery(discovery)
+                draft = self._plan(discovery, earlier, await self._wait_until_settled(discovery, earlier))
 
             # A round with nothing to change waits for no other run.
             may_change = mode is Mode.APPLY and bool(draft.plan.stages or self._state.table.has_intent)
-            if may_change and not await self._lock():
+            if may_change and not await self._acquire_lock():
                 return False
             if not (may_change and self._state.lock.was_contended):
                 break
@@ -148,7 +148,7 @@ class Reconciler:
             self._state.table.resolve_intent(self._is_settled_in(draft.observation), draft.observation.member_table)
         self._read_claims(draft, exact=may_change or (mode is Mode.CHECK and bool(draft.plan.prunes)))
         self._state.cluster.record(draft.observation.member_table, may_replace=mode is Mode.APPLY)
-        final = self._decide(draft.discovery, draft.earlier, draft.observation)
+        final = self._make_final_plan(draft.discovery, draft.earlier, draft.observation)
         if mode is Mode.CHECK:
             self.record.predict(final.plan, self.driver.preparation)
         if not (may_change and final.plan.stages):
@@ -158,7 +158,7 @@ class Reconciler:
         outcomes = await self._executor.apply(
             final.plan, discovery.nodes, self.record, lambda: self._read_views(discovery)
         )
-        remaining = await self._verify(final, outcomes)
+        remaining = await self._verify_changes(final, outcomes)
         return _may_make_progress(remaining, outcomes)
 
     async def _discover(self) -> Discovery:
@@ -217,7 +217,7 @@ class Reconciler:
     def _is_settled_in(self, observation: Observation) -> Callable[[str], bool]:
         return lambda member: self.driver.rules.is_settled(member, observation)
 
-    async def _settle(
+    async def _wait_until_settled(
         self, discovery: Discovery, earlier: Sequence[Discovery], until: Callable[[Plan], bool] = lambda _plan: True
     ) -> Observation:
         """Observe until the mesh has completed itself and ``until`` holds, or the driver's time limit is reached."""
@@ -242,7 +242,7 @@ class Reconciler:
                 + self.record.unreachable_text()
             )
 
-    async def _confirm(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
+    async def _confirm_discovery(self, first: Discovery) -> tuple[Discovery, Sequence[Discovery]]:
         """Poll until there are ``policy.confirmations`` complete discoveries in a row.
 
         An answer that may come from a cache does not count, but its nodes still count as listed.
@@ -278,7 +278,7 @@ class Reconciler:
         union = union_if_sampled(discoveries)
         return (union, ()) if union else (discoveries[-1], tuple(discoveries[:-1]))
 
-    async def _lock(self) -> bool:
+    async def _acquire_lock(self) -> bool:
         """Acquire the cluster lock. Return False if another run holds it for longer than ``lock_timeout``."""
         holder = None
         try:
@@ -296,19 +296,21 @@ class Reconciler:
         names = {draft.observation.listed_as(name, self._state.table.known) for name in candidates}
         self._state.claims.refresh(names, draft.observation.members, exact)
 
-    def _decide(self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation) -> Snapshot:
+    def _make_final_plan(
+        self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation
+    ) -> Snapshot:
         """Make a final plan, and record and log it."""
         final = self._plan(discovery, earlier, observation, is_final=True)
         self.record.record_plan(discovery, final.observation, final.plan, self.driver.rules)
         log_plan(final.plan)
         return final
 
-    async def _verify(self, applied: Snapshot, outcomes: Outcomes) -> Plan:
+    async def _verify_changes(self, applied: Snapshot, outcomes: Outcomes) -> Plan:
         """Wait until the members show the changes, except failed and pending ones. Return what remains to be done."""
         discovery, earlier = applied.discovery, applied.earlier
         pending = pending_nodes(outcomes)
         not_awaited = failed_nodes(outcomes) | pending
-        observation = await self._settle(
+        observation = await self._wait_until_settled(
             discovery, earlier, lambda draft: all(action.node in not_awaited for action in draft.connects)
         )
         self._state.absence.record_members(observation)  # a node that joins under a removed member's name is new
@@ -316,7 +318,7 @@ class Reconciler:
             is_over = bool(outcomes) and not _has_unknown(outcomes)
             self._state.table.record_added(observation.member_table, lambda entry: entry.name in pending, is_over)
             self._state.cluster.record(observation.member_table, may_replace=True)
-        return self._decide(discovery, earlier, observation).plan
+        return self._make_final_plan(discovery, earlier, observation).plan
 
     async def _decide_stops(self) -> None:
         """Record for each member of the last observation whether it may stop."""

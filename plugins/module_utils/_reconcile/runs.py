@@ -47,14 +47,14 @@ def inspect(
             if node and plan and record.discovery:
                 phases = reconciler.driver.phases
                 sight = RunSnapshot(topology.source.strategy, phases, record.discovery, record.observation, plan)
-                explanation["story"] = explain_node(node, sight, await _resolve(node, sight))
+                explanation["story"] = explain_node(node, sight, await _resolve_node_addresses(node, sight))
 
     return run(
         topology, record, work, lambda: ModuleResult({**record.info_result(), **explanation}, record.warnings), state
     )
 
 
-async def _resolve(node: str, sight: RunSnapshot) -> Mapping[str, str]:
+async def _resolve_node_addresses(node: str, sight: RunSnapshot) -> Mapping[str, str]:
     """Return the addresses of the node, if the source gives a host name for it."""
     names = matching_nodes(node, sight.discovery, sight.observation)
     if len(names) != 1:

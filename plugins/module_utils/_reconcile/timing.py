@@ -97,7 +97,7 @@ def loop_timing_of(source: Source, params: Mapping[str, Any]) -> LoopTiming:
     :raises OptionError: a value is out of range, or the strategy does not support it.
     """
     duration = duration_of("duration", params["duration"], most=_YEAR)
-    interval = _interval(source, params["interval"])
+    interval = _parse_interval(source, params["interval"])
     wanted, is_watchable = watch_of(params["watch"]), options_of(source.strategy).watchable
     if wanted and not is_watchable:
         warning = f"watch: strategy {source.strategy!r} cannot be watched and is polled instead. Set watch: auto"
@@ -105,7 +105,7 @@ def loop_timing_of(source: Source, params: Mapping[str, Any]) -> LoopTiming:
     return LoopTiming(duration, interval, is_watchable and wanted is not False)
 
 
-def _interval(source: Source, given: str) -> Optional[float]:
+def _parse_interval(source: Source, given: str) -> Optional[float]:
     if str(given).strip().lower() == TTL:
         if not options_of(source.strategy).has_ttl:
             raise OptionError(

@@ -36,10 +36,12 @@ def abbreviate_names(names: Iterable[str]) -> str:
 
 def natural_sorted(names: Iterable[str]) -> tuple[str, ...]:
     """Sort names in natural order, so that node9 comes before node10."""
-    return tuple(sorted(names, key=lambda name: ([_sort_key(part) for part in re.split(r"([0-9]+)", name)], name)))
+    return tuple(
+        sorted(names, key=lambda name: ([_natural_sort_key(part) for part in re.split(r"([0-9]+)", name)], name))
+    )
 
 
-def _sort_key(part: str) -> tuple[int, int, str]:
+def _natural_sort_key(part: str) -> tuple[int, int, str]:
     return (1, int(part), "") if part.isdecimal() and len(part) < 1000 else (0, 0, part)
 
 

@@ -35,8 +35,8 @@ def mesh_diagram(topology: str, desired: frozenset[str], observation: Observatio
         f"{len(groups)} {'island' if len(groups) == 1 else 'islands'}"
     )
     if len(names) > MAX_MATRIX_SIZE:
-        return [heading, *_summary(groups, unseen, desired, observation)]
-    return [heading, *_matrix([*groups, *([unseen] if unseen else [])], desired, observation)]
+        return [heading, *_summary_lines(groups, unseen, desired, observation)]
+    return [heading, *_matrix_lines([*groups, *([unseen] if unseen else [])], desired, observation)]
 
 
 def table_diagram(topology: str, desired: frozenset[str], observation: Observation, predicted: Plan) -> list[str]:
@@ -77,32 +77,32 @@ def _member_remarks(name: str, desired: frozenset[str], observation: Observation
     if name not in desired:
         yield "not desired"
     if name in observation.tables:
-        yield from _partitions(observation.tables[name])
+        yield from _partition_remarks(observation.tables[name])
 
 
-def _matrix(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
+def _matrix_lines(groups: Sequence[Sequence[str]], desired: frozenset[str], observation: Observation) -> Iterator[str]:
     order = [name for group in groups for name in group]
     width = max((len(name) for name in order), default=0)
     for group in groups:
         yield ""
         for name in group:
-            marks = " ".join(_mark(name, peer, observation.views) for peer in order)
-            yield f"  {name:<{width}}  {marks}  {_remark(name, desired, observation)}".rstrip()
+            marks = " ".join(_link_symbol(name, peer, observation.views) for peer in order)
+            yield f"  {name:<{width}}  {marks}  {_node_remarks(name, desired, observation)}".rstrip()
 
 
-def _summary(
+def _summary_lines(
     groups: Sequence[Sequence[str]], unseen: Sequence[str], desired: frozenset[str], observation: Observation
 ) -> Iterator[str]:
     for number, group in enumerate(groups, start=1):
         complete = [n for n in group if n in observation.views and observation.views[n].linked >= set(group) - {n}]
         yield f"  island {number}: {len(group)} members, {len(complete)} of them list all the others ({group[0]}, …)"
     for name in [*(name for group in groups for name in group), *unseen]:
-        remark = _remark(name, desired, observation)
+        remark = _node_remarks(name, desired, observation)
         if remark:
             yield f"  {name}  {remark}"
 
 
-def _mark(name: str, peer: str, views: Mapping[str, View]) -> str:
+def _link_symbol(name: str, peer: str, views: Mapping[str, View]) -> str:
     if name == peer:
         return _SELF
     listed = [other in views[one].linked for one, other in ((name, peer), (peer, name)) if one in views]
@@ -113,7 +113,7 @@ def _mark(name: str, peer: str, views: Mapping[str, View]) -> str:
     return _ONE_END if any(listed) else _NONE
 
 
-def _remark(name: str, desired: frozenset[str], observation: Observation) -> str:
+def _node_remarks(name: str, desired: frozenset[str], observation: Observation) -> str:
     remarks = []
     if name not in desired:
         remarks.append("not desired")
@@ -124,10 +124,10 @@ def _remark(name: str, desired: frozenset[str], observation: Observation) -> str
     if name in observation.down:
         remarks.append("down")
     if name in observation.tables:
-        remarks += [observation.tables[name].system.name, *_partitions(observation.tables[name])]
+        remarks += [observation.tables[name].system.name, *_partition_remarks(observation.tables[name])]
     return ", ".join(remarks)
 
 
-def _partitions(table: TableReport) -> Iterator[str]:
+def _partition_remarks(table: TableReport) -> Iterator[str]:
     if table.partitions:
         yield f"partitioned from {', '.join(sorted(table.partitions))}"

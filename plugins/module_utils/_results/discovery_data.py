@@ -19,7 +19,7 @@ _MAX_ENTRIES = 10000
 """The maximum length of each of ``answers``, ``still_running`` and ``notes``."""
 
 
-def listing_of(discovery: Discovery) -> Dict[str, Any]:
+def discovery_to_result(discovery: Discovery) -> Dict[str, Any]:
     """Convert a discovery to the result of ``nodes_info``."""
     extras = {
         "answers": [answered._asdict() for answered in discovery.answers],
@@ -34,7 +34,7 @@ def listing_of(discovery: Discovery) -> Dict[str, Any]:
     }
 
 
-def discovery_of(listing: Any, authoritative: bool = True) -> Discovery:
+def discovery_from_result(listing: Any, authoritative: bool = True) -> Discovery:
     """Parse a result of ``nodes_info`` into a discovery.
 
     :raises ValueError: the value is not such a result. A plain list of names is rejected, because it does not state
@@ -53,7 +53,7 @@ def discovery_of(listing: Any, authoritative: bool = True) -> Discovery:
         raise ValueError(f"status {status!r} is not one of {COMPLETE}, {PARTIAL}, {FAILED}")
     if not isinstance(listing["nodes"], (list, tuple)):
         raise ValueError("'nodes' is not a list")
-    nodes = [_node_of(node) for node in listing["nodes"]]
+    nodes = [_parse_node(node) for node in listing["nodes"]]
     found = (
         Discovery.complete(nodes, authoritative)
         if status == COMPLETE
@@ -61,13 +61,13 @@ def discovery_of(listing: Any, authoritative: bool = True) -> Discovery:
     )
     return replace(
         found,
-        answers=tuple(_answered_of(answer) for answer in _list_of(listing, "answers")),
-        still_running=frozenset(_texts_of(listing, "still_running")),
-        notes=_texts_of(listing, "notes"),
+        answers=tuple(_parse_source_answer(answer) for answer in _parse_list(listing, "answers")),
+        still_running=frozenset(_parse_strings(listing, "still_running")),
+        notes=_parse_strings(listing, "notes"),
     )
 
 
-def _list_of(listing: Mapping[str, Any], key: str) -> List[Any]:
+def _parse_list(listing: Mapping[str, Any], key: str) -> List[Any]:
     given = listing.get(key)
     if given is None:
         return []
@@ -76,22 +76,26 @@ def _list_of(listing: Mapping[str, Any], key: str) -> List[Any]:
     return list(given)
 
 
-def _texts_of(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
-    given = _list_of(listing, key)
+def _parse_strings(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
+    given = _parse_list(listing, key)
     for text in given:
         if not isinstance(text, str) or not text:
             raise ValueError(f"{key!r}: {text!r} is not a non-empty string")
     return tuple(str(text) for text in given)
 
 
-def _answered_of(answer: Any) -> SourceAnswer:
+def _parse_source_answer(answer: Any) -> SourceAnswer:
     if not isinstance(answer, Mapping) or {"from_source", *answer} != set(SourceAnswer._fields):
         raise ValueError(f"{answer!r} is not an answer: expected a dictionary with {', '.join(SourceAnswer._fields)}")
     for key in ("question", "server"):
         if not isinstance(answer[key], str):
             raise ValueError(f"answer: {key} {answer[key]!r} is not a string")
     for key in ("asked", "ttl"):
-        if isinstance(answer[key], bool) or not isinstance(answer[key], (int, float)) or not _is_time(answer[key]):
+        if (
+            isinstance(answer[key], bool)
+            or not isinstance(answer[key], (int, float))
+            or not _is_valid_seconds(answer[key])
+        ):
             raise ValueError(f"answer: {key} {answer[key]!r} is not a non-negative number of seconds")
     from_source = answer.get("from_source", False)
     if not isinstance(from_source, bool):
@@ -101,11 +105,11 @@ def _answered_of(answer: Any) -> SourceAnswer:
     )
 
 
-def _is_time(seconds: float) -> bool:
+def _is_valid_seconds(seconds: float) -> bool:
     return math.isfinite(seconds) and seconds >= 0
 
 
-def _node_of(node: Any) -> Node:
+def _parse_node(node: Any) -> Node:
     if not isinstance(node, Mapping) or not isinstance(node.get("name"), str) or not node["name"]:
         raise ValueError(f"{node!r} is not a node: expected a dictionary with at least 'name'")
     state = node.get("state") or READY

@@ -75,7 +75,7 @@ class Events:
         self._record_connects({action: outcome for action, outcome in outcomes.items() if action.kind == CONNECT})
 
     def _record_prunes(self, outcomes: Mapping[Action, Outcome]) -> None:
-        for node, calls in _by_node(outcomes).items():
+        for node, calls in _actions_by_node(outcomes).items():
             succeeded = [action for action, outcome in calls.items() if isinstance(outcome, Done)]
             self._unconfirmed_observers[node] = frozenset(
                 action.observer for action in calls if action not in succeeded
@@ -86,7 +86,7 @@ class Events:
                 self._left |= {node}
 
     def _record_connects(self, outcomes: Mapping[Action, Outcome]) -> None:
-        for node, calls in _by_node(outcomes).items():
+        for node, calls in _actions_by_node(outcomes).items():
             self._failed.pop(node, None)
             for action, outcome in calls.items():
                 if isinstance(outcome, Done):
@@ -116,33 +116,39 @@ class Events:
 
     def all(self) -> list[RunEvent]:
         """Return the events, grouped by type and sorted by node."""
-        return [*self._joins(), *self._additions(), *self._leaves(), *self._failures(), *self._refusals()]
+        return [
+            *self._join_events(),
+            *self._addition_events(),
+            *self._leave_events(),
+            *self._failure_events(),
+            *self._refusal_events(),
+        ]
 
-    def _joins(self) -> Iterator[RunEvent]:
+    def _join_events(self) -> Iterator[RunEvent]:
         baselines = [islands for islands in (self._first, self._before) if islands is not None]
         new = frozenset().union(*(joined_nodes(islands, self._plan.islands) for islands in baselines))
         reason = "the node is now a full member" if self._has_table else "the node is now in the largest island"
         for node in sorted(new & self._desired):
             yield run_event("joined", node, reason, self._connected.get(node))
 
-    def _additions(self) -> Iterator[RunEvent]:
-        joins = {event["node"] for event in self._joins()}
+    def _addition_events(self) -> Iterator[RunEvent]:
+        joins = {event["node"] for event in self._join_events()}
         for node, (action, progress) in sorted(self._added.items()):
             if node not in joins and node not in self._pruned:
                 yield run_event("added", node, progress, action)
 
-    def _leaves(self) -> Iterator[RunEvent]:
+    def _leave_events(self) -> Iterator[RunEvent]:
         for node in sorted(self._left):
             event = "came_back" if node in self.returned else "left"
             detail = self.returned.get(node, self._pruned[node].detail)
             yield run_event(event, node, detail, self._pruned[node])
 
-    def _failures(self) -> Iterator[RunEvent]:
+    def _failure_events(self) -> Iterator[RunEvent]:
         for node, (action, problem) in sorted(self._failed.items()):
             if any(_is_same_link(action, other) for other in self._plan.actions):
                 yield run_event("connect_failed", node, problem, action)
 
-    def _refusals(self) -> Iterator[RunEvent]:
+    def _refusal_events(self) -> Iterator[RunEvent]:
         for action in sorted(self._plan.refusals, key=lambda action: action.node):
             if action.refused == PRUNE:
                 yield run_event("prune_refused", action.node, action.reason.value, action._replace(observer=None))
@@ -155,7 +161,7 @@ def joined_nodes(before: Islands, after: Islands) -> frozenset[str]:
     return largest - max(parts, key=len, default=frozenset())
 
 
-def _by_node(outcomes: Mapping[Action, Outcome]) -> dict[str, dict[Action, Outcome]]:
+def _actions_by_node(outcomes: Mapping[Action, Outcome]) -> dict[str, dict[Action, Outcome]]:
     nodes: dict[str, dict[Action, Outcome]] = {}
     for action, outcome in outcomes.items():
         nodes.setdefault(action.node, {})[action] = outcome

@@ -31,7 +31,7 @@ CONVERGE, STRATEGIES, REFUSED = "policy.rst#what-a-round-does", "strategies.rst"
 _MAX_ATTRIBUTES = 4
 _MAX_ATTRIBUTE_LENGTH = 63
 
-_STATES = {
+_STATE_DESCRIPTIONS = {
     RUNS: "is running without a vote",
     SILENT: "is not responding",
     DEAD: "is dead",
@@ -63,8 +63,8 @@ def matching_nodes(query: str, discovery: Discovery, observation: Observation) -
     by_name = {node.name: node for node in discovery.nodes}
     matchers: tuple[Callable[[str], Iterable[Any]], ...] = (
         lambda name: (name,),
-        lambda name: (name.partition("@")[2], *observation.names_of(name), *_addresses(by_name.get(name))),
-        lambda name: (name.partition("@")[0], *_texts(by_name.get(name))),
+        lambda name: (name.partition("@")[2], *observation.names_of(name), *_node_addresses(by_name.get(name))),
+        lambda name: (name.partition("@")[0], *_text_attributes(by_name.get(name))),
         lambda name: (_answers_as(observation.unreachable.get(name)),),
     )
     if query in names:
@@ -90,40 +90,42 @@ def explain_node(query: str, sight: RunSnapshot, resolved: Mapping[str, str]) ->
     """
     names = matching_nodes(query, sight.discovery, sight.observation)
     if len(names) == 1:
-        lines = list(_lines(names[0], sight, resolved.get(names[0])))
+        lines = list(_explanation_lines(names[0], sight, resolved.get(names[0])))
     elif names:
         lines = [
-            _line("node", f"{query!r} matches several nodes: {abbreviate_names(names)}. Specify one of them", False)
+            _explanation_line(
+                "node", f"{query!r} matches several nodes: {abbreviate_names(names)}. Specify one of them", False
+            )
         ]
     else:
         known = {*sight.discovery.names, *sight.observation.members}
         lines = [
-            _line("node", unknown_node_message(query, known), False),
+            _explanation_line("node", unknown_node_message(query, known), False),
             *_advice_lines(("if the node belongs in the cluster, add it to the source", STRATEGIES)),
         ]
     return {"nodes": list(names), "lines": lines}
 
 
-def _lines(name: str, sight: RunSnapshot, resolved: Optional[str]) -> Iterator[ExplanationLine]:
+def _explanation_lines(name: str, sight: RunSnapshot, resolved: Optional[str]) -> Iterator[ExplanationLine]:
     observed, plan = sight.observation, sight.plan
     node = next((one for one in sight.discovery.nodes if one.name == name), None)
     why = observed.unreachable.get(name)
     is_in_cluster = bool(plan.islands) and name in plan.islands[0]
     entry = observed.member_table.by_name.get(name) if observed.member_table else None
     if entry and not is_in_cluster:
-        yield _line("node", f"{name} is in the member list but {_STATES[entry.state]}", False)
+        yield _explanation_line("node", f"{name} is in the member list but {_STATE_DESCRIPTIONS[entry.state]}", False)
     else:
-        yield _line("node", f"{name} is {'' if is_in_cluster else 'not '}in the cluster", is_in_cluster)
+        yield _explanation_line("node", f"{name} is {'' if is_in_cluster else 'not '}in the cluster", is_in_cluster)
     yield _discovery_line(name, node, sight)
-    yield _line("address", " is ".join(filter(None, (_address(name, node), resolved))), None)
+    yield _explanation_line("address", " is ".join(filter(None, (_display_address(name, node), resolved))), None)
     yield from _phase_lines(name, sight.phases, observed)
     yield from _peer_lines(name, observed)
     planned = [action for action in plan.actions if name in (action.node, action.observer)]
     own = [action for action in planned if action.node == name] or planned
-    yield _line(
+    yield _explanation_line(
         "plan", _describe_plan(name, own) if own or not why else "nothing until the node responds", not own and not why
     )
-    yield from _advice_lines(_advice(node is not None, why, own, sight.phases))
+    yield from _advice_lines(_choose_advice(node is not None, why, own, sight.phases))
 
 
 def _discovery_line(name: str, node: Optional[Node], sight: RunSnapshot) -> ExplanationLine:
@@ -132,14 +134,16 @@ def _discovery_line(name: str, node: Optional[Node], sight: RunSnapshot) -> Expl
         record = [f"{key} {value}" for key, value in node.attributes.items() if _is_worth_showing(key, value)]
         queries = sorted({f"{answer.question} of {answer.server}" for answer in discovery.answers})
         where = ", ".join([*record[:_MAX_ATTRIBUTES], *(queries[:2])])
-        return _line("discovery", f"{sight.strategy} lists it, {node.state}" + (f": {where}" if where else ""), True)
+        return _explanation_line(
+            "discovery", f"{sight.strategy} lists it, {node.state}" + (f": {where}" if where else ""), True
+        )
     text = f"{sight.strategy} does not list it"
     others = [other for other, why in sight.observation.unreachable.items() if why.answers_as == name]
     if others:
         text += f", but lists {abbreviate_names(others)}, which answers under this name"
     if discovery.status != COMPLETE:
         text += f"; the discovery is {discovery.status}: {'; '.join(discovery.reasons[:2])}"
-    return _line("discovery", text, False)
+    return _explanation_line("discovery", text, False)
 
 
 def _phase_lines(name: str, phases: Sequence[Phase], observed: Observation) -> Iterator[ExplanationLine]:
@@ -148,14 +152,14 @@ def _phase_lines(name: str, phases: Sequence[Phase], observed: Observation) -> I
     if name not in observed.views and not why:
         is_member = observed.member_table and name in observed.member_table.by_name
         text = "the member is not responding" if is_member else "not queried, because it is outside policy.scope"
-        yield _line(phases[-1].name, text, False if is_member else None)
+        yield _explanation_line(phases[-1].name, text, False if is_member else None)
         return
     failed = _failed_phase(why, phases)
     for phase in phases:
         if why and (phase == failed or not failed):
-            yield _line(phase.name if failed else "answer", why.reason, False)
+            yield _explanation_line(phase.name if failed else "answer", why.reason, False)
             return
-        yield _line(phase.name, "ok", True)
+        yield _explanation_line(phase.name, "ok", True)
 
 
 def _failed_phase(why: Optional[Unreachable], phases: Sequence[Phase]) -> Optional[Phase]:
@@ -171,11 +175,11 @@ def _peer_lines(name: str, observed: Observation) -> Iterator[ExplanationLine]:
     down = [other for other, view in others.items() if name in view.down]
     lacking = set(others).difference(linked, down)
     if linked or not down:
-        yield _line("listed by", abbreviate_names(linked) or "no member", bool(linked) or not others)
+        yield _explanation_line("listed by", abbreviate_names(linked) or "no member", bool(linked) or not others)
     if down:
-        yield _line("down for", abbreviate_names(down), False)
+        yield _explanation_line("down for", abbreviate_names(down), False)
     if lacking:
-        yield _line("not by", abbreviate_names(lacking), False)
+        yield _explanation_line("not by", abbreviate_names(lacking), False)
 
 
 def _describe_plan(name: str, actions: Sequence[Action]) -> str:
@@ -197,7 +201,9 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
     return f"{word}: {first.detail or first.reason}"
 
 
-def _advice(listed: bool, why: Optional[Unreachable], actions: Sequence[Action], phases: Sequence[Phase]) -> Advice:
+def _choose_advice(
+    listed: bool, why: Optional[Unreachable], actions: Sequence[Action], phases: Sequence[Phase]
+) -> Advice:
     failed = _failed_phase(why, phases)
     # If the connect is refused for another reason, that is the real cause, as with a member that must be started.
     if listed and failed and any(action.refused == CONNECT and action.reason != Reason.NO_ANSWER for action in actions):
@@ -214,22 +220,25 @@ def _advice(listed: bool, why: Optional[Unreachable], actions: Sequence[Action],
 
 def _advice_lines(advice: Advice) -> List[ExplanationLine]:
     text, guide = advice
-    return [_line("now", text, None), *([_line("see", f"{DOCUMENTATION}/{guide}", None)] if guide else [])]
+    return [
+        _explanation_line("now", text, None),
+        *([_explanation_line("see", f"{DOCUMENTATION}/{guide}", None)] if guide else []),
+    ]
 
 
-def _address(name: str, node: Optional[Node]) -> str:
+def _display_address(name: str, node: Optional[Node]) -> str:
     if node and node.address and node.known_port and not has_port(node.address) and "/" not in node.address:
         return Endpoint(node.address, node.known_port).authority
     return (node.address if node else None) or name.partition("@")[2] or "none"
 
 
-def _addresses(node: Optional[Node]) -> Iterator[str]:
+def _node_addresses(node: Optional[Node]) -> Iterator[str]:
     if node:
         yield node.address or ""
         yield from (str(address) for address in node.attributes.get(ADDRESSES) or ())
 
 
-def _texts(node: Optional[Node]) -> Iterator[str]:
+def _text_attributes(node: Optional[Node]) -> Iterator[str]:
     return (value for value in node.attributes.values() if isinstance(value, str)) if node else iter(())
 
 
@@ -244,5 +253,5 @@ def _is_worth_showing(key: str, value: Any) -> bool:
     return 0 < len(str(value)) <= _MAX_ATTRIBUTE_LENGTH
 
 
-def _line(part: str, text: str, good: Optional[bool]) -> ExplanationLine:
+def _explanation_line(part: str, text: str, good: Optional[bool]) -> ExplanationLine:
     return {"part": part, "text": text, "good": good}

@@ -170,19 +170,19 @@ class Rules:
             for one, other in ((action.observer, action.node), (action.node, action.observer)):
                 if one in linked and other:
                     linked[one].add(other)
-        views = {name: _as_linked(view, linked[name], gone) for name, view in staying.items()}
-        return Observation(self._completed(views, gone), observation.unreachable)
+        views = {name: _view_with_links(view, linked[name], gone) for name, view in staying.items()}
+        return Observation(self._views_after_auto_connect(views, gone), observation.unreachable)
 
-    def _completed(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
+    def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the views after each island has become a full mesh, which most systems do by themselves."""
         found = dict(views)
         for island in islands(views, Observation(views).members):
             for name in views.keys() & frozenset(island):
-                found[name] = _as_linked(views[name], views[name].linked.union(island) - {name}, gone)
+                found[name] = _view_with_links(views[name], views[name].linked.union(island) - {name}, gone)
         return found
 
 
-def _as_linked(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
+def _view_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:
     """Return a copy of the view that has exactly these links, all synchronised."""
     peers = frozenset(linked)
     down = view.down - peers - gone

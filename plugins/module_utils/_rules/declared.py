@@ -27,12 +27,12 @@ class DeclaredFacts:
     comes_back: bool = False
 
 
-def rules_of(facts: DeclaredFacts) -> Rules:
+def rules_from_facts(facts: DeclaredFacts) -> Rules:
     """Return the rules that match the declared facts.
 
     ``exclusive`` applies only to a transitive mesh, because no known system is exclusive without being transitive.
     """
-    kind = _kind_of(facts)
+    kind = _rules_class(facts)
     return kind(
         reversible=facts.reversible,
         leaves_itself=facts.prune_needs_answer,
@@ -41,7 +41,7 @@ def rules_of(facts: DeclaredFacts) -> Rules:
     )
 
 
-def _kind_of(facts: DeclaredFacts) -> type[Rules]:
+def _rules_class(facts: DeclaredFacts) -> type[Rules]:
     if facts.joins_alone:
         return JoinsAloneRules
     if not facts.transitive:

@@ -79,7 +79,7 @@ class StopRules:
 
     def may_stop(self, name: str) -> StopDecision:
         if not self._observation.views:
-            return StopDecision((Obstacle(Reason.NO_ANSWER, f"no member responds: {self._why_silent(name)}"),))
+            return StopDecision((Obstacle(Reason.NO_ANSWER, f"no member responds: {self._why_unresponsive(name)}"),))
         obstacles = list(self._other_maintenance(name))
         if self.is_down(name):
             return StopDecision(tuple(obstacles))
@@ -97,7 +97,7 @@ class StopRules:
         table = self._table
         entry = table.by_name.get(name) if table else None
         if name not in self._observation.views and not (entry and entry.state == RUNS):
-            return f"it does not respond: {self._why_silent(name)}"
+            return f"it does not respond: {self._why_unresponsive(name)}"
         if not table:
             return self._why_not_linked(name)
         if not entry:
@@ -111,10 +111,10 @@ class StopRules:
             for group in self._readiness.groups
             if name in group.replicas and name not in group.current and not group.is_optional
         ]
-        lagging = f"its replicas of {_some(behind)} have not caught up" if behind else ""
+        lagging = f"its replicas of {_abbreviate_names(behind)} have not caught up" if behind else ""
         return table.blocker or self._readiness.problem or lagging
 
-    def _why_silent(self, name: str) -> str:
+    def _why_unresponsive(self, name: str) -> str:
         why = self._observation.unreachable.get(name)
         return why.reason if why else "the source does not list it"
 
@@ -138,7 +138,7 @@ class StopRules:
         staying = {entry.name for entry in table.running} - {name}
         tolerance = len(staying) - table.quorum
         failed = voters - staying - {name}
-        cause = f"Down or behind: {_some(failed)}" if failed else ""
+        cause = f"Down or behind: {_abbreviate_names(failed)}" if failed else ""
         if tolerance < 0:
             fact = f"without {name}, {len(staying)} of {len(voters)} voters would run, and the quorum is {table.quorum}"
             yield Obstacle(Reason.NO_QUORUM, f"{fact}. {cause if len(voters) > table.quorum else _NEVER_SAFE}")
@@ -150,7 +150,7 @@ class StopRules:
             )
 
     @cached_property
-    def _serving(self) -> frozenset[str]:
+    def _serving_nodes(self) -> frozenset[str]:
         """The nodes of a mesh that respond, and are neither stopping nor in maintenance."""
         views = self._observation.views
         running = frozenset(name for name in self.members.intersection(views) if not views[name].stopping)
@@ -158,30 +158,34 @@ class StopRules:
 
     @cached_property
     def _islands(self) -> Sequence[Sequence[str]]:
-        return islands(self._observation.views, self._serving)
+        return islands(self._observation.views, self._serving_nodes)
 
     @cached_property
-    def _hubs(self) -> frozenset[str]:
+    def _fully_linked_nodes(self) -> frozenset[str]:
         """The serving nodes that are linked to all others. One that stays keeps the mesh connected."""
-        views, serving = self._observation.views, self._serving
+        views, serving = self._observation.views, self._serving_nodes
         return frozenset(name for name in serving if len(serving - views[name].linked) <= 1)
 
     def _islands_without(self, name: str) -> int:
         """Count the islands of the serving nodes without one node. The shortcuts spare a search for each node."""
-        if len(self._hubs) > (name in self._hubs):
+        if len(self._fully_linked_nodes) > (name in self._fully_linked_nodes):
             return 1
         if len(self._islands) > 1:
             return len(self._islands) - ((name,) in self._islands)
-        return len(islands(self._observation.views, self._serving - {name}))
+        return len(islands(self._observation.views, self._serving_nodes - {name}))
 
     def _mesh_obstacles(self, name: str) -> Iterator[Obstacle]:
-        staying = len(self._serving) - (name in self._serving)
+        staying = len(self._serving_nodes) - (name in self._serving_nodes)
         if staying < self._policy.min_nodes:
-            out = self.members - self._serving - {name}
+            out = self.members - self._serving_nodes - {name}
             yield Obstacle(
                 Reason.MIN_NODES,
                 f"without {name}, {staying} nodes would run, and policy.min_nodes is {self._policy.min_nodes}. "
-                + (f"Down or in maintenance: {_some(out)}" if out else "Add nodes, or lower policy.min_nodes"),
+                + (
+                    f"Down or in maintenance: {_abbreviate_names(out)}"
+                    if out
+                    else "Add nodes, or lower policy.min_nodes"
+                ),
             )
         elif staying and self._islands_without(name) > 1:
             advice = "Run selfheal.cluster.converge to connect them"
@@ -191,7 +195,7 @@ class StopRules:
         views = self._observation.views
         if views[name].stopping:
             return "it is stopping"
-        others = self._serving - {name}
+        others = self._serving_nodes - {name}
         if others and not any(name in views[other].linked for other in others):
             return "it is not connected to the other nodes"
         if name in self._observation.unsettled:
@@ -201,35 +205,37 @@ class StopRules:
     def _warnings(self, name: str, at_risk: Sequence[ReplicaGroup]) -> Iterator[str]:
         optional = [group.name for group in at_risk if group.is_optional]
         if optional:
-            yield f"{_some(optional)} will be unavailable while {name} is stopped"
+            yield f"{_abbreviate_names(optional)} will be unavailable while {name} is stopped"
         report = self._observation.views[name].table if name in self._observation.views else None
         if report and not self._table:
             yield f"{name} runs {report.system.name}, whose quorum and replicas this topology's driver does not check"
 
 
-def _needed(group: ReplicaGroup) -> int:
+def _replicas_needed(group: ReplicaGroup) -> int:
     return quorum_of(len(group.replicas)) if group.needs_majority else 1
 
 
 def _is_at_risk(group: ReplicaGroup, name: str) -> bool:
-    return name in group.replicas and len(group.current - {name}) < _needed(group)
+    return name in group.replicas and len(group.current - {name}) < _replicas_needed(group)
 
 
 def _replica_obstacles(at_risk: Sequence[ReplicaGroup], name: str) -> Iterator[Obstacle]:
-    too_small = [group.name for group in at_risk if len(group.replicas) <= _needed(group)]
+    too_small = [group.name for group in at_risk if len(group.replicas) <= _replicas_needed(group)]
     if too_small:
-        yield Obstacle(Reason.LAST_COPY, f"without {name}, too few replicas of {_some(too_small)} exist. {_NEVER_SAFE}")
-    degraded = [group for group in at_risk if len(group.replicas) > _needed(group)]
+        yield Obstacle(
+            Reason.LAST_COPY, f"without {name}, too few replicas of {_abbreviate_names(too_small)} exist. {_NEVER_SAFE}"
+        )
+    degraded = [group for group in at_risk if len(group.replicas) > _replicas_needed(group)]
     if degraded:
         behind = {member for group in degraded for member in group.replicas - group.current} - {name}
         yield Obstacle(
             Reason.NO_QUORUM,
-            f"without {name}, too few replicas of {_some(group.name for group in degraded)} would be current. Down or "
-            f"behind: the replicas on {_some(behind)}",
+            f"without {name}, too few replicas of {_abbreviate_names(group.name for group in degraded)} would be "
+            f"current. Down or behind: the replicas on {_abbreviate_names(behind)}",
         )
 
 
-def _some(names: Iterable[str]) -> str:
+def _abbreviate_names(names: Iterable[str]) -> str:
     ordered = sorted(names)
     more = f" and {len(ordered) - _MAX_NAMES} more" if len(ordered) > _MAX_NAMES else ""
     return ", ".join(ordered[:_MAX_NAMES]) + more

@@ -47,7 +47,7 @@ class AbsenceTracker:
             state.began = now.seconds if state.ran is None else state.began
             state.ran = now.seconds
             state.left = {name: at for name, at in state.left.items() if name not in discovery.names}
-            proves_absence = discovery.status == COMPLETE and self._count(discovery, state, now.seconds)
+            proves_absence = discovery.status == COMPLETE and self._count_poll(discovery, state, now.seconds)
             cross_checked = attempt > 0 or not self._has_cross_check
             kept = replace(discovery, still_running=discovery.still_running | listed_in_maintenance(state, now.wall))
             update_own_claims(state, kept, self._policy, gap if proves_absence else None, cross_checked)
@@ -55,11 +55,11 @@ class AbsenceTracker:
         self._store.update(change, now)
         self._last_discovery_counted = self._store.state.polls.last == now.seconds
 
-    def _count(self, discovery: Discovery, state: State, now: float) -> bool:
+    def _count_poll(self, discovery: Discovery, state: State, now: float) -> bool:
         """Count a complete discovery as a poll. Return False if it may be cached, unexpectedly empty, or a sample."""
         self.caches.record_answers(state.longest.values())
         state.longest = dict(self.caches.longest)
-        absences = self._absences(state)
+        absences = self._absence_counter(state)
         absences.record_poll(discovery, now)
         state.polls = absences.polls
         return state.polls.last == now and not absences.absence(now).samples
@@ -75,13 +75,15 @@ class AbsenceTracker:
             members -= listed_in_maintenance(state, self._store.clock().wall)  # so their absence is not counted
         if state.polls.missing or members - state.polls.listed:
             self._store.update(
-                lambda state: self._absences(state).record_members(members, alive, self._last_discovery_counted)
+                lambda state: self._absence_counter(state).record_members(members, alive, self._last_discovery_counted)
             )
 
     def evidence(self, claimed: Mapping[str, str]) -> Absence:
         """Return what the polls so far prove, together with the claims of other topologies, for the planner."""
         store, now = self._store, self._store.clock()
-        found = replace(self._absences(store.state).absence(now.seconds), claimed=claimed, known=store.state.known)
+        found = replace(
+            self._absence_counter(store.state).absence(now.seconds), claimed=claimed, known=store.state.known
+        )
         if store.file:
             return replace(found, clock=lambda ago: format_utc(now.wall - ago))
         problem = f"the removal cannot be recorded, so it waits until this problem is fixed: {store.file_problem}"
@@ -91,6 +93,6 @@ class AbsenceTracker:
         now, missing = self._store.clock(), self._store.state.polls.missing
         return {name: iso_time(now.wall_at(missing[name].since)) for name in members if name in missing}
 
-    def _absences(self, state: State) -> AbsenceCounter:
+    def _absence_counter(self, state: State) -> AbsenceCounter:
         policy = self._policy
         return AbsenceCounter(policy.absent_for_live, self.caches, self._may_sample, state.polls, policy.allow_empty)

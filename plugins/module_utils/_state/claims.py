@@ -27,7 +27,7 @@ _ADDRESS_COMPARISON_WINDOW = 600.0
 """Addresses are compared only if polled within these seconds, in which a cluster does not replace all its addresses."""
 _MAX_UNLISTED = 4096
 _INDEX_LIFETIME = 5.0
-_UNREADABLE = (
+_UNREADABLE_STATE_MESSAGE = (
     "the state file in {} (option memory) is damaged or from a newer selfheal.cluster, so no node that it may list "
     "is pruned. This clears after a day, or when a run of its topology rewrites the file. If that topology no longer "
     "exists, delete the directory"
@@ -135,7 +135,9 @@ def read_claims(folder: str, names: AbstractSet[str], members: AbstractSet[str],
             continue  # its first run has not written it yet
         except (OSError, ValueError):
             if was_written_within(_DAY, path, now):
-                yield from (Claim(name, os.path.basename(path), _UNREADABLE.format(path)) for name in names)
+                yield from (
+                    Claim(name, os.path.basename(path), _UNREADABLE_STATE_MESSAGE.format(path)) for name in names
+                )
             continue
         if not _is_within(_DAY, state.ran, now) or len(members & {*state.members, *state.nodes}) < 2:
             continue
@@ -197,7 +199,7 @@ class _ClaimIndex:
     def claimants(self, directory: str) -> Optional[dict[str, set[str]]]:
         with self._lock:
             if directory not in self._read or time.monotonic() - self._read[directory][0] > _INDEX_LIFETIME:
-                found = _claimants(directory)
+                found = _read_claimants(directory)
                 self._read[directory] = (time.monotonic(), found)
             return self._read[directory][1]
 
@@ -205,7 +207,7 @@ class _ClaimIndex:
         self._read.clear()
 
 
-def _claimants(directory: str) -> Optional[dict[str, set[str]]]:
+def _read_claimants(directory: str) -> Optional[dict[str, set[str]]]:
     """Read all state files. Return None if one that is in use cannot be read, since it may claim any node."""
     now = moment.now()
     claimants: dict[str, set[str]] = {}

@@ -51,11 +51,11 @@ def now() -> Moment:
         seconds = asyncio.get_running_loop().time()
     except RuntimeError:
         seconds = time.monotonic()
-    return Moment(_boot(), seconds, time.time())
+    return Moment(_read_boot_id(), seconds, time.time())
 
 
 @lru_cache(maxsize=1)
-def _boot() -> str:
+def _read_boot_id() -> str:
     try:
         with open(_BOOT_ID, encoding="ascii") as file:
             return file.read(64).strip()

@@ -19,8 +19,8 @@ from .._model.errors import ClusterError
 from .._model.options import Topology
 from .._strategies.registry import options_of
 
-_NAME = "selfheal.cluster"
-_VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
+_DIRECTORY_NAME = "selfheal.cluster"
+_ENVIRONMENT_VARIABLE = "SELFHEAL_CLUSTER_MEMORY"
 _DISABLED_VALUES = ("false", "no", "none", "")
 _UNNAMED = "default"
 _UNSAFE_CHARACTERS = re.compile(r"[^A-Za-z0-9_.-]+")
@@ -40,16 +40,18 @@ def topology_directory(given: Optional[str], topology: Topology) -> Optional[str
     if given is None:
         if topology.name == _UNNAMED:
             return None
-        given = os.environ.get(_VARIABLE) or os.path.join(os.environ.get("ANSIBLE_HOME") or "~/.ansible", _NAME)
+        given = os.environ.get(_ENVIRONMENT_VARIABLE) or os.path.join(
+            os.environ.get("ANSIBLE_HOME") or "~/.ansible", _DIRECTORY_NAME
+        )
     elif given.strip().lower() in _DISABLED_VALUES:
         return None
     path = os.path.expandvars(os.path.expanduser(given))
     if not os.path.isabs(path):
         raise StateError(f"state directory {given!r} (option memory) is not an absolute path. Start it with / or ~")
-    return os.path.join(path, f"{_UNSAFE_CHARACTERS.sub('_', topology.name)[:64]}-{_digest(topology)}")
+    return os.path.join(path, f"{_UNSAFE_CHARACTERS.sub('_', topology.name)[:64]}-{_identity_digest(topology)}")
 
 
-def _digest(topology: Topology) -> str:
+def _identity_digest(topology: Topology) -> str:
     config = topology.source.config
     source = {name: config.get(name) for name in options_of(topology.source.strategy).source}
     scope = topology.policy.written_scope or topology.policy.scope

@@ -30,13 +30,13 @@ class ClusterIdentity:
     def mismatch(self, table: Optional[MemberTable]) -> Optional[str]:
         """Explain why this cluster must not be used in place of the known one, or return None if it may be."""
         known = self._store.state.cluster
-        if self._allows_new or not known or not table or table.cluster_id is None or _is_same(known, table):
+        if self._allows_new or not known or not table or table.cluster_id is None or _is_same_cluster(known, table):
             return None
         return (
-            f"earlier runs saw the cluster of {_some(list(known.members.values()))}, but the source now leads to a new "
-            f"or different cluster, on {_some(list(table.by_name))}. The old members may have the only copy of the "
-            "data: list one that still has its disk, and start it. To give up the old cluster, run once with "
-            "policy.allow_new_cluster: true"
+            f"earlier runs saw the cluster of {_abbreviate_names(list(known.members.values()))}, but the source "
+            f"now leads to a new or different cluster, on {_abbreviate_names(list(table.by_name))}. The old members "
+            "may have the only copy of the data: list one that still has its disk, and start it. To give up the old "
+            "cluster, run once with policy.allow_new_cluster: true"
         )
 
     def record(self, table: Optional[MemberTable], may_replace: bool) -> None:
@@ -49,7 +49,7 @@ class ClusterIdentity:
         known = self._store.state.cluster
         if not known:
             is_stored = table.established
-        elif _is_same(known, table):
+        elif _is_same_cluster(known, table):
             is_stored = not table.blocker
         else:
             is_stored = may_replace and self._allows_new
@@ -58,7 +58,7 @@ class ClusterIdentity:
             self._store.update(lambda state: setattr(state, "cluster", seen))
 
 
-def _is_same(known: KnownCluster, table: MemberTable) -> bool:
+def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
     """Compare the cluster IDs, or else the members. An empty lone node may be a member that lost its disk."""
     if known.id and table.cluster_id:
         return known.id == table.cluster_id
@@ -66,6 +66,6 @@ def _is_same(known: KnownCluster, table: MemberTable) -> bool:
     return not ids.isdisjoint(known.members) if table.established else ids == known.members.keys()
 
 
-def _some(names: list[str]) -> str:
+def _abbreviate_names(names: list[str]) -> str:
     more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
     return ", ".join(sorted(names)[:_MAX_NAMES]) + more

@@ -14,7 +14,7 @@ from typing import Iterator
 
 from .directory import StateError
 
-_HELD = (errno.EACCES, errno.EAGAIN)
+_LOCK_HELD_ERRNOS = (errno.EACCES, errno.EAGAIN)
 _LOCK_TIMEOUT = 2.0
 """Seconds to wait for another process that reads and writes one small file."""
 _RETRY_INTERVAL = 0.005
@@ -29,7 +29,7 @@ def replace_file(path: str, content: bytes, synced: bool = False) -> None:
     """Replace a file atomically. With ``synced``, the new content is on the disk when this returns."""
     new = f"{path}.new"
     try:
-        with open(new, "wb", opener=_private) as file:
+        with open(new, "wb", opener=_private_opener) as file:
             file.write(content)
             if synced:
                 file.flush()
@@ -43,7 +43,7 @@ def replace_file(path: str, content: bytes, synced: bool = False) -> None:
         _sync_folder(os.path.dirname(path))
 
 
-def _private(path: str, flags: int) -> int:
+def _private_opener(path: str, flags: int) -> int:
     return os.open(path, flags | os.O_NOFOLLOW, 0o600)
 
 
@@ -64,7 +64,7 @@ def try_to_lock(file: int, shared: bool = False) -> bool:
     try:
         fcntl.flock(file, (fcntl.LOCK_SH if shared else fcntl.LOCK_EX) | fcntl.LOCK_NB)
     except OSError as error:
-        if error.errno in _HELD:
+        if error.errno in _LOCK_HELD_ERRNOS:
             return False
         raise StateError(
             f"the state directory (option memory) does not support file locks ({error.strerror}), which is common on "

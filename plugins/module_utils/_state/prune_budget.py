@@ -18,7 +18,7 @@ class PruneBudget:
 
     def spent(self) -> frozenset[str]:
         """Return the nodes that were pruned within PRUNE_WINDOW."""
-        return frozenset(_recent(self._store.state, self._store.clock().seconds))
+        return frozenset(_recent_prunes(self._store.state, self._store.clock().seconds))
 
     def reserve(self, names: AbstractSet[str]) -> AbstractSet[str]:
         """Record prunes before they are made, so that they count even if the run is killed.
@@ -30,12 +30,12 @@ class PruneBudget:
         counted = names | self._store.state.pruned.keys()
 
         def change(state: State) -> None:
-            state.pruned = _recent(state, now.seconds)
+            state.pruned = _recent_prunes(state, now.seconds)
             if counted >= state.pruned.keys():
                 state.pruned.update(dict.fromkeys(names, now.seconds))
 
         self._store.update(change, now, synced=True)
-        return _recent(self._store.state, now.seconds).keys() - counted
+        return _recent_prunes(self._store.state, now.seconds).keys() - counted
 
     def release(self, names: AbstractSet[str]) -> None:
         """Cancel the reservation of prunes that did not happen and never will."""
@@ -47,5 +47,5 @@ class PruneBudget:
             self._store.update(change)
 
 
-def _recent(state: State, now: float) -> dict[str, float]:
+def _recent_prunes(state: State, now: float) -> dict[str, float]:
     return {name: at for name, at in state.pruned.items() if at > now - PRUNE_WINDOW}

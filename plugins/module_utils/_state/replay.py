@@ -44,12 +44,16 @@ class Replay:
         return cast(T, self.learned[self._next - 1])
 
     def backend(self) -> Backend:
-        return Backend(self._clock, partial(_ReplayedFile, self), partial(_ReplayedLock, self), self._claims)
+        return Backend(
+            self._read_clock_once, partial(_ReplayedFile, self), partial(_ReplayedLock, self), self._read_claims_once
+        )
 
-    def _clock(self) -> Moment:
+    def _read_clock_once(self) -> Moment:
         return Moment._make(self.once(lambda: [*clock.now()]))
 
-    def _claims(self, folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment) -> Iterator[Claim]:
+    def _read_claims_once(
+        self, folder: str, names: AbstractSet[str], members: AbstractSet[str], now: Moment
+    ) -> Iterator[Claim]:
         return map(Claim._make, self.once(lambda: [*read_claims(folder, names, members, now)]))
 
 
@@ -78,15 +82,15 @@ class _ReplayedFile(StateFile):
         self._file = StateFile(folder, topology, self._warnings.append)
 
     def read(self, now: Moment) -> Optional[State]:
-        return self._once(lambda: self._file.read(now), now)
+        return self._access_state_once(lambda: self._file.read(now), now)
 
     def update(self, change: Callable[[State], None], now: Moment, synced: bool) -> State:
-        return cast(State, self._once(lambda: self._file.update(change, now, synced), now))
+        return cast(State, self._access_state_once(lambda: self._file.update(change, now, synced), now))
 
     def write_history(self, write: Callable[[str], None]) -> None:
         self._replay.once(lambda: self._file.write_history(write))
 
-    def _once(self, access: Callable[[], Optional[State]], now: Moment) -> Optional[State]:
+    def _access_state_once(self, access: Callable[[], Optional[State]], now: Moment) -> Optional[State]:
         def access_once() -> dict[str, Any]:
             self._warnings.clear()
             try:

@@ -17,7 +17,7 @@ from .private_files import open_private, replace_file
 from .schema import LastVerdict, State
 from .store import StateStore
 
-_NAME = "changes.jsonl"
+_FILE_NAME = "changes.jsonl"
 _MAX_BYTES = 256 * 1024
 """When the file exceeds this size, its older half is dropped."""
 _RETENTION_DAYS = 30
@@ -50,8 +50,8 @@ class RunLog:
         if not self._store.file:
             return []
         try:
-            with open(os.path.join(self._store.file.folder, _NAME), "rb") as file:
-                return list(_read(file.read(2 * _MAX_BYTES).splitlines()))[-_MAX_SHOWN:]
+            with open(os.path.join(self._store.file.folder, _FILE_NAME), "rb") as file:
+                return list(_read_changes(file.read(2 * _MAX_BYTES).splitlines()))[-_MAX_SHOWN:]
         except OSError:
             return []
 
@@ -71,10 +71,10 @@ class RunLog:
 
         self._store.update(change, now)
         if self._store.file and made:
-            self._store.file.write_history(lambda folder: _append(folder, made))
+            self._store.file.write_history(lambda folder: _append_events(folder, made))
 
 
-def _read(lines: Sequence[bytes]) -> Iterator[Change]:
+def _read_changes(lines: Sequence[bytes]) -> Iterator[Change]:
     oldest = iso_time(time.time() - _RETENTION_DAYS * 86400)
     for line in lines:
         try:
@@ -86,14 +86,14 @@ def _read(lines: Sequence[bytes]) -> Iterator[Change]:
             yield cast(Change, shown)
 
 
-def _append(folder: str, events: Sequence[RunEvent]) -> None:
+def _append_events(folder: str, events: Sequence[RunEvent]) -> None:
     """Append the events, each with the time and the process that made them.
 
     :raises OSError: the file cannot be written.
     """
     run = {"time": iso_time(time.time()), "run": f"{os.getpid()}@{socket.gethostname()}"}
     lines = "".join(json.dumps({**run, **event}, separators=(",", ":")) + "\n" for event in events).encode()
-    path = os.path.join(folder, _NAME)
+    path = os.path.join(folder, _FILE_NAME)
     file = open_private(path)
     try:
         size = os.fstat(file).st_size

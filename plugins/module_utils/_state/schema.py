@@ -24,11 +24,11 @@ _MAX_NUMBER = 1e14
 """The limit for numbers in the file. Valid times are smaller, and sums of such times can still be formatted."""
 
 
-class DamagedError(ValueError):
+class DamagedStateError(ValueError):
     """The state file is corrupt."""
 
 
-class NewerError(ValueError):
+class NewerVersionError(ValueError):
     """The file was written by a newer version of the collection."""
 
 
@@ -205,13 +205,13 @@ def decode_state(content: bytes, now: Moment) -> State:
         found = json.loads(content)
         version = _decode_number(found["version"])
     except (ValueError, TypeError, KeyError, RecursionError) as error:
-        raise DamagedError(str(error)) from error
+        raise DamagedStateError(str(error)) from error
     if version > VERSION:
-        raise NewerError(f"version {version:g}")
+        raise NewerVersionError(f"version {version:g}")
     try:
         return _decode_state(found, now)
     except (ValueError, TypeError, KeyError, IndexError, AttributeError, OverflowError) as error:
-        raise DamagedError(str(error)) from error
+        raise DamagedStateError(str(error)) from error
 
 
 def _decode_state(found: Mapping[str, Any], now: Moment) -> State:

@@ -12,9 +12,9 @@ from typing import Callable, ContextManager, Optional
 from .clock import Moment
 from .directory import StateError, create_directory
 from .private_files import locked_briefly, replace_file
-from .schema import DamagedError, NewerError, State, decode_state, encode_state
+from .schema import DamagedStateError, NewerVersionError, State, decode_state, encode_state
 
-_NAME = "state.json"
+_FILE_NAME = "state.json"
 _MAX_BYTES = 64 * 1024 * 1024
 _UNUSABLE_CONSEQUENCE = (
     "Until this is fixed, other runs do not see what this run does, and absence counts restart from zero"
@@ -25,7 +25,7 @@ _OUTDATED_MTIME = 0
 
 def read_state(folder: str) -> bytes:
     """Return the content of a topology's state file, or raise OSError."""
-    with open(os.path.join(folder, _NAME), "rb") as file:
+    with open(os.path.join(folder, _FILE_NAME), "rb") as file:
         return file.read(_MAX_BYTES)
 
 
@@ -33,7 +33,7 @@ def was_written_within(seconds: float, folder: str, now: Moment) -> bool:
     """Return True if a run wrote the state file, or tried to, within these seconds. The content is not read."""
     try:
         # Use ctime, because a failed write sets mtime to _OUTDATED_MTIME.
-        return now.wall - os.stat(os.path.join(folder, _NAME)).st_ctime < seconds
+        return now.wall - os.stat(os.path.join(folder, _FILE_NAME)).st_ctime < seconds
     except OSError:
         return False
 
@@ -45,7 +45,7 @@ class StateFile:
         self.folder = folder
         self._topology = topology
         self._warn = warn
-        self._path = os.path.join(folder, _NAME)
+        self._path = os.path.join(folder, _FILE_NAME)
 
     def read(self, now: Moment) -> Optional[State]:
         """Return the stored state, or None if the file is missing or damaged.
@@ -63,13 +63,13 @@ class StateFile:
             return None
         try:
             state = decode_state(content, now)
-        except DamagedError:
+        except DamagedStateError:
             self._warn(
                 f"state file {self._path} (option memory) is damaged. Its content is discarded, and absence counts "
                 "restart from zero"
             )
             return None
-        except NewerError as error:
+        except NewerVersionError as error:
             raise StateError(
                 f"state file {self._path} (option memory) was written by a newer selfheal.cluster ({error}). Update "
                 "the collection, or use another directory"

@@ -53,34 +53,34 @@ class MembershipDiff:
         """Record a discovery, and return the event for its differences from the previous one, or None."""
         was_failing, was_empty, self._last = self.is_failing, self.is_empty, discovery
         if discovery.status == FAILED:
-            return None if was_failing else self._event(DISCOVERY_FAILED)
+            return None if was_failing else self._build_event(DISCOVERY_FAILED)
         before = self._known
         found = {node.name: node for node in discovery.nodes}
         can_remove_nodes = discovery.status == COMPLETE and not self.is_empty
         self._known = found if can_remove_nodes else {**(before or {}), **found}
         if before is None:
-            return self._event(STARTED)
+            return self._build_event(STARTED)
         differences = self._differences(before)
         if was_failing:
-            return self._event(RECOVERED, **differences)
-        return self._event(CHANGED, **differences) if differences or self.is_empty != was_empty else None
+            return self._build_event(RECOVERED, **differences)
+        return self._build_event(CHANGED, **differences) if differences or self.is_empty != was_empty else None
 
     def unchanged(self) -> SourceEvent | None:
         """Return an event that repeats the known nodes, or None before the first discovery and while it is failing."""
-        return None if self._known is None or self.is_failing else self._event(UNCHANGED)
+        return None if self._known is None or self.is_failing else self._build_event(UNCHANGED)
 
     def _differences(self, before: Mapping[str, Node]) -> dict[str, list[dict[str, Any]]]:
         now = self._known or {}
-        joined = [_as_dict(node) for name, node in now.items() if name not in before]
-        left = [_as_dict(node) for name, node in before.items() if name not in now] if self._authoritative else []
+        joined = [_node_as_dict(node) for name, node in now.items() if name not in before]
+        left = [_node_as_dict(node) for name, node in before.items() if name not in now] if self._authoritative else []
         updated = [
-            {**_as_dict(node), "previous_state": before[name].state}
+            {**_node_as_dict(node), "previous_state": before[name].state}
             for name, node in now.items()
             if name in before and _compared_fields(node) != _compared_fields(before[name])
         ]
         return {key: nodes for key, nodes in (("joined", joined), ("left", left), ("updated", updated)) if nodes}
 
-    def _event(self, kind: str, **differences: list[dict[str, Any]]) -> SourceEvent:
+    def _build_event(self, kind: str, **differences: list[dict[str, Any]]) -> SourceEvent:
         event: SourceEvent = {"topology": self._topology, "event": kind}
         if self._last is not None:
             event["status"] = self._last.status
@@ -94,7 +94,7 @@ class MembershipDiff:
         return {**event, **differences, "meta": {"hosts": self._topology}}
 
 
-def _as_dict(node: Node) -> dict[str, Any]:
+def _node_as_dict(node: Node) -> dict[str, Any]:
     """Return a node as it appears in an event, without its attributes.
 
     Anyone who can write to the source controls the attributes, and ansible-rulebook passes events as extra variables,

@@ -48,7 +48,7 @@ class Queue(Protocol):
 
 
 @dataclass(frozen=True)
-class Timing:
+class EventTiming:
     """The timing of one topology's events. ``pause`` and ``repeat`` are in seconds; 0 means never to repeat."""
 
     loop: LoopTiming
@@ -64,17 +64,17 @@ async def emit_events(queue: Queue, args: Mapping[str, Any]) -> None:
 
     :raises PluginError: an argument is invalid.
     """
-    watchers = await to_thread(lambda: _watchers(queue, args))
+    watchers = await to_thread(lambda: _create_watchers(queue, args))
     await until_one_fails(watcher.run() for watcher in watchers)
 
 
-def _watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatcher]:
-    options = _validate(args)
+def _create_watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatcher]:
+    options = _validate_arguments(args)
     sources = sources_in(options["inventory"]) if options["inventory"] else _inline_sources(options["topologies"])
-    return [TopologyWatcher(source, _timing_of(source, options), queue) for source in sources]
+    return [TopologyWatcher(source, _parse_timing(source, options), queue) for source in sources]
 
 
-def _validate(args: Mapping[str, Any]) -> dict[str, Any]:
+def _validate_arguments(args: Mapping[str, Any]) -> dict[str, Any]:
     validator = ArgumentSpecValidator(
         SPEC, mutually_exclusive=[_TOPOLOGY_ARGUMENTS], required_one_of=[_TOPOLOGY_ARGUMENTS]
     )
@@ -97,18 +97,18 @@ def _inline_sources(topologies: Mapping[str, Any]) -> list[Source]:
     return [source_of_topology(name, options) for name, options in topologies.items()]
 
 
-def _timing_of(source: Source, options: Mapping[str, Any]) -> Timing:
+def _parse_timing(source: Source, options: Mapping[str, Any]) -> EventTiming:
     try:
         loop = loop_timing_of(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
     except ClusterError as error:
         raise PluginError(f"topology {source.topology!r}: {error}") from None
-    return Timing(loop, options["pause"], options["repeat"])
+    return EventTiming(loop, options["pause"], options["repeat"])
 
 
 class TopologyWatcher:
     """Emits the events of one topology. It survives any failure of its source, so other topologies are unaffected."""
 
-    def __init__(self, source: Source, timing: Timing, queue: Queue) -> None:
+    def __init__(self, source: Source, timing: EventTiming, queue: Queue) -> None:
         self._source = source
         self._timing = timing
         self._queue = queue
@@ -134,7 +134,7 @@ class TopologyWatcher:
             self._changed.clear()
             discovery = await self._discover()
             event = self._diff.update(discovery)
-            self._log(discovery)
+            self._log_discovery_problem(discovery)
             if event is None and self._timing.repeat and now() >= last_event + self._timing.repeat:
                 event = self._diff.unchanged()
             if event is not None:
@@ -152,7 +152,7 @@ class TopologyWatcher:
         except PluginError as error:
             return Discovery.failed([str(error)], self._source.authoritative)
 
-    def _log(self, discovery: Discovery) -> None:
+    def _log_discovery_problem(self, discovery: Discovery) -> None:
         """Log a discovery problem once when it starts, and once when it ends."""
         before, self._status = self._status, _EMPTY if self._diff.is_empty else discovery.status
         if self._status == before:

@@ -16,7 +16,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.datatag import native_type_name
 from ansible.utils.display import Display
 
-from ...module_utils._module import Request, hints_for
+from ...module_utils._module import Request, unknown_option_hints
 from .._inventory.source_options import secrets_in
 
 _SHORTEST_SECRET = 6
@@ -53,7 +53,7 @@ def request_of(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode
     secrets = {str(value) for values in (given, params) for _path, value in secrets_in(spec, values)}
     request = Request(params, check_mode, secrets, Display().verbosity)
     if validated.error_messages:
-        raise ValueError(request.failure("; ".join(validated.error_messages) + hints_for(spec, arguments)))
+        raise ValueError(request.failure("; ".join(validated.error_messages) + unknown_option_hints(spec, arguments)))
     return request
 
 

@@ -37,12 +37,12 @@ class ChildProcess:
 
     def __init__(self, work: Callable[[Send], None]) -> None:
         self._results, self._sending = _fork.Pipe(duplex=False)
-        self._process = _fork.Process(target=_run, args=(work, self._sending, self._results))
+        self._process = _fork.Process(target=_run_in_child, args=(work, self._sending, self._results))
 
     def __enter__(self) -> ChildProcess:
         self._process.start()
         self._sending.close()
-        self._handlers = {number: signal.signal(number, self._forward) for number in SIGNALS}
+        self._handlers = {number: signal.signal(number, self._forward_signal) for number in SIGNALS}
         return self
 
     def __exit__(self, error: type[BaseException] | None, *_more: object) -> None:
@@ -62,11 +62,11 @@ class ChildProcess:
                 name, result = json.loads(self._results.recv_bytes())
                 yield name, result
 
-    def _forward(self, number: int, _frame: Any) -> None:
+    def _forward_signal(self, number: int, _frame: Any) -> None:
         os.kill(cast(int, self._process.pid), number)
 
 
-def _run(work: Callable[[Send], None], sending: Connection, results: Connection) -> None:
+def _run_in_child(work: Callable[[Send], None], sending: Connection, results: Connection) -> None:
     results.close()  # otherwise a write would block for ever after the parent is killed
     for number in SIGNALS:
         # The inherited handlers would end Ansible's worker.

@@ -39,7 +39,7 @@ class EventTailer:
         self._file = self._open(os.SEEK_END) if path.exists() else None
         self._partial_line = b""
         self._stopped = threading.Event()
-        self._thread = SignalMaskedThread(target=self._follow)
+        self._thread = SignalMaskedThread(target=self._follow_file)
 
     def __enter__(self) -> EventTailer:
         self._thread.start()
@@ -50,13 +50,13 @@ class EventTailer:
         self._thread.join()
         self._close()
 
-    def _follow(self) -> None:
+    def _follow_file(self) -> None:
         while not self._stopped.wait(_POLL_SECONDS):
-            self._read()
-        while self._read():
+            self._show_next_chunk()
+        while self._show_next_chunk():
             pass
 
-    def _read(self) -> bool:
+    def _show_next_chunk(self) -> bool:
         """Show the next chunk of events, and return whether there may be more to read."""
         try:
             file = self._file = self._file or self._open(os.SEEK_SET)

@@ -62,7 +62,7 @@ def install_handler() -> None:
         return
     _play = _SharedPlayState()
     for number in (signal.SIGINT, signal.SIGTERM):
-        signal.signal(number, partial(_handle, _play, signal.getsignal(number)))
+        signal.signal(number, partial(_handle_signal, _play, signal.getsignal(number)))
 
 
 def is_interrupted() -> bool:
@@ -166,7 +166,7 @@ def _has_children() -> bool:
     return True
 
 
-def _handle(play: _SharedPlayState, ansibles_handler: Any, number: int, _frame: Any) -> None:
+def _handle_signal(play: _SharedPlayState, ansibles_handler: Any, number: int, _frame: Any) -> None:
     # The counter is read without its lock, which a worker may hold.
     if play.is_interrupted.value or not play.active_runs.get_obj().value:
         signal.signal(number, ansibles_handler)

@@ -50,10 +50,10 @@ def supervise_loop(
     while True:
         began = time.monotonic()
         again = request._replace(params={**params, "duration": max(end - began, _MIN_DURATION)})
-        result = _merged(earlier, run(again))
+        result = _merge_results(earlier, run(again))
         if not result.get("failed") or is_interrupted() or (time.monotonic() >= end and not earlier):
             return result
-        timing = _pace_of(request)
+        timing = _parse_timing_or_none(request)
         due = max(time.monotonic(), began + retries.pause(False, timing.pause(None))) if timing else end
         if due >= end or result["msg"] != earlier.get("msg"):
             report_failure(
@@ -67,7 +67,7 @@ def supervise_loop(
         earlier, params = result, {**params, "memory_settle": False}
 
 
-def _merged(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
+def _merge_results(earlier: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
     """Return the later result, with the changes of the earlier attempts added."""
     done = {key: [*earlier[key], *result.get(key, ())] for key in _ACCUMULATED_KEYS if earlier.get(key)}
     return {**result, **done, **({"changed": True} if earlier.get("changed") else {})}
@@ -82,7 +82,7 @@ def report_failure(events_file: str, topology: str, message: str, is_final: bool
         EventsFile(topology, events_file, lambda shown: shown).append(described)
 
 
-def _pace_of(request: Request) -> LoopTiming | None:
+def _parse_timing_or_none(request: Request) -> LoopTiming | None:
     """Return the loop's timing, or None if an option is invalid."""
     try:
         fail_on_of(request.params["fail_on"])

@@ -37,10 +37,10 @@ class RoleOptions:
     def __init__(self, variables: Mapping[str, Any], resolve: Callable[[str], Any]) -> None:
         self._variables = variables
         self._resolve = resolve
-        named = ((option, self._value(option)) for option in (*HOOKS.values(), *_DRIVER_TASKS))
+        named = ((option, self._option_value(option)) for option in (*HOOKS.values(), *_DRIVER_TASKS))
         self._files = {option: file for option, file in named if file}
         self.has_task_files = any(option in self._files for option in _DRIVER_TASKS)
-        self.loops = loop_seconds(self._value("duration")) > 0
+        self.loops = loop_seconds(self._option_value("duration")) > 0
 
     def has_hook_for(self, result: Mapping[str, Any]) -> bool:
         happened = {event["event"] for event in result.get("events", ())}
@@ -52,19 +52,19 @@ class RoleOptions:
 
         :param needs_fork: whether the topology runs as an ordinary task, so that a loop occupies one of the forks.
         """
-        problems = "; ".join((*self._missing_files(), *self._conflicts(), *self._loop_problems(needs_fork)))
-        name = self._value("name") or self._variables["inventory_hostname"]
+        problems = "; ".join((*self._missing_files(), *self._option_conflicts(), *self._loop_problems(needs_fork)))
+        name = self._option_value("name") or self._variables["inventory_hostname"]
         return f"topology {str(name)!r}: {problems}" if problems else None
 
     def _missing_files(self) -> Iterator[str]:
-        directory = self._value("directory") or self._variables["playbook_dir"]
+        directory = self._option_value("directory") or self._variables["playbook_dir"]
         for option, file in self._files.items():
             if not isinstance(file, str):
                 yield f"{option}: must be the path of one task file, but is of type {native_type_name(file)}"
             elif not os.path.isfile(path := os.path.join(directory, os.path.expanduser(file))):
                 yield f"{option}: the file {path} does not exist"
 
-    def _conflicts(self) -> Iterator[str]:
+    def _option_conflicts(self) -> Iterator[str]:
         if not self.has_task_files:
             if "topology_facts" in self._variables:
                 yield f"facts: applies only with {_TASK_FILE_OPTIONS}, not with a driver"
@@ -82,7 +82,7 @@ class RoleOptions:
 
     def _loop_problems(self, needs_fork: bool) -> Iterator[str]:
         try:
-            duration_of("duration", self._value("duration") or 0)
+            duration_of("duration", self._option_value("duration") or 0)
         except OptionError as error:
             yield str(error)
         if not self.loops:
@@ -100,7 +100,7 @@ class RoleOptions:
                     f" topologies would not start until other loops end. Run with --forks {hosts}"
                 )
 
-    def _value(self, option: str) -> Any:
+    def _option_value(self, option: str) -> Any:
         """Return the value of ``topology_<option>``, or None if it is unset or undefined."""
         try:
             return self._resolve(f"topology_{option}") if f"topology_{option}" in self._variables else None

@@ -69,7 +69,7 @@ def run_topologies(
         f"the runner process was ended by {child.killed_by or 'an error'} before this run finished. It is safe to run"
         " again. If the system ran out of memory, add memory or select fewer topologies with --limit"
     )
-    return {key: results.get(key) or _failed(request, lost) for key, request in requests.items()}
+    return {key: results.get(key) or _failed_result(request, lost) for key, request in requests.items()}
 
 
 def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send, restart_loops: bool = False) -> None:
@@ -82,10 +82,10 @@ def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send
 
         def result_for(request: Request) -> dict[str, Any]:
             if is_interrupted():
-                return _failed(request, "interrupted before the run started")
+                return _failed_result(request, "interrupted before the run started")
             if restart_loops and _is_loop(request):
-                return supervise_loop(partial(result_of, command), request, is_interrupted)
-            return result_of(command, request)
+                return supervise_loop(partial(run_command, command), request, is_interrupted)
+            return run_command(command, request)
 
         def work(key: str, request: Request) -> None:
             send(key, result_for(request))
@@ -103,24 +103,24 @@ def run_in_threads(command: Command, requests: Mapping[str, Request], send: Send
             except RuntimeError as error:
                 if restart_loops and _is_loop(request):
                     advice = "Raise the process or memory limit, or select fewer topologies"
-                    failed = _failed(request, f"the loop could not start: {error}. {advice}")
+                    failed = _failed_result(request, f"the loop could not start: {error}. {advice}")
                     report_failure(request.params["events_file"], request.topology, failed["msg"], is_final=True)
                     send(key, failed)
                 else:
                     without_thread.append((key, request))
-        _join(threads)
+        _wait_for_threads(threads)
         for key, request in without_thread:
             work(key, request)
 
 
-def result_of(command: Command, request: Request) -> dict[str, Any]:
+def run_command(command: Command, request: Request) -> dict[str, Any]:
     """Run the command, and return what the module would have returned."""
     done = execute(command, request)
     values, warnings = done.returned
     result: dict[str, Any] = request.masked(values)
     if warnings:
         result["warnings"] = [str(request.masked(warning)) for warning in warnings]
-    return result if done.problem is None else {**result, **_failed(request, done.problem)}
+    return result if done.problem is None else {**result, **_failed_result(request, done.problem)}
 
 
 def print_debug_log(result: dict[str, Any]) -> None:
@@ -147,7 +147,7 @@ def can_stand_in_for(interpreter: str) -> bool:
         return False
 
 
-def _failed(request: Request, problem: str) -> dict[str, Any]:
+def _failed_result(request: Request, problem: str) -> dict[str, Any]:
     return {"failed": True, "msg": request.failure(problem)}
 
 
@@ -155,7 +155,7 @@ def _is_loop(request: Request) -> bool:
     return loop_seconds(request.params.get("duration")) > 0 and not request.check_mode
 
 
-def _join(threads: Sequence[threading.Thread]) -> None:
+def _wait_for_threads(threads: Sequence[threading.Thread]) -> None:
     """Wait for the threads, and interrupt their runs if the parent process is gone."""
     worker = parent_process()
     parent = worker.pid if worker else os.getppid()

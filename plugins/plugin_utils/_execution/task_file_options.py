@@ -17,7 +17,7 @@ from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
 from ...module_utils._results.findings import without_findings
-from ...module_utils._rules.declared import DeclaredFacts, rules_of
+from ...module_utils._rules.declared import DeclaredFacts, rules_from_facts
 from ...module_utils._strategies.registry import options_of
 from .._inventory.cluster_file import FACTS_SPEC
 from .._inventory.source_options import PluginError, source_from, validate_options, without_tags
@@ -38,7 +38,7 @@ _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
 }
 
 
-def step_for(
+def next_step_from_options(
     log: Any, strategy: Any, config: Any = None, topology: str = "default", is_reported: bool = False, **options: Any
 ) -> dict[str, Any]:
     """Return the next step for the role's tasks; see :func:`next_step`.
@@ -49,7 +49,7 @@ def step_for(
     try:
         source = source_from(topology, {"strategy": strategy, "config": config or {}})
         given = validate_options(topology, _OPTIONS_SPEC, options)
-        rules = rules_of(DeclaredFacts(**given.pop("facts")))
+        rules = rules_from_facts(DeclaredFacts(**given.pop("facts")))
         check_supported("task files", OPTIONS, given)
         policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_omit_live_members)
         check_protect(policy.protect)

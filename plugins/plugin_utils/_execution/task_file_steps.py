@@ -23,7 +23,7 @@ from ...module_utils._model.plan import Action
 from ...module_utils._model.results import ModuleResult
 from ...module_utils._reconcile.reconciler import Reconciler
 from ...module_utils._reconcile.runs import check_rounds, run_to_result, run_with_fail_on
-from ...module_utils._results.discovery_data import discovery_of
+from ...module_utils._results.discovery_data import discovery_from_result
 from ...module_utils._results.record import EarlierRun, RunRecord
 from ...module_utils._rules.base import Rules
 from ...module_utils._state.replay import Replay
@@ -73,7 +73,7 @@ def next_step(
 
     async def discover_from_log(attempt: int, pause: float) -> Discovery:
         driver.forget_views()
-        return discovery_of(logged.discover(attempt, pause), topology.source.authoritative)
+        return discovery_from_result(logged.discover(attempt, pause), topology.source.authoritative)
 
     reconciler = Reconciler(topology, driver, record, discover_from_log, state)
     try:
@@ -121,11 +121,11 @@ class _LoggedTasks(Tasks):
 
     def discover(self, attempt: int, pause: float) -> Any:
         """Return the logged discovery. The role's tasks do the waiting for ``pause``."""
-        return self._next(DISCOVER, attempt=attempt, pause=pause)["listing"]
+        return self._next_log_entry(DISCOVER, attempt=attempt, pause=pause)["listing"]
 
     def list_nodes(self, desired: Sequence[Node], pause: float) -> Observation:
         self._addresses.update((node.name, node.address) for node in desired)
-        entry = self._next(LIST, nodes=[node.as_dict() for node in desired], pause=pause)
+        entry = self._next_log_entry(LIST, nodes=[node.as_dict() for node in desired], pause=pause)
         if entry.get("problem"):
             raise RoundAborted(f"list_nodes_tasks failed, {self._record.changed_clause}: {entry['problem']}")
         try:
@@ -136,10 +136,10 @@ class _LoggedTasks(Tasks):
             ) from error
 
     def change(self, step: str, actions: Sequence[Action]) -> dict[Action, str | None]:
-        entry = self._next(step, actions=[self._described(step, action) for action in actions])
+        entry = self._next_log_entry(step, actions=[self._describe_action(step, action) for action in actions])
         return dict(zip(actions, entry["problems"], strict=True))
 
-    def _described(self, step: str, action: Action) -> dict[str, Any]:
+    def _describe_action(self, step: str, action: Action) -> dict[str, Any]:
         return {
             "action": step,
             "observer": action.observer,
@@ -150,7 +150,7 @@ class _LoggedTasks(Tasks):
             "detail": action.detail,
         }
 
-    def _next(self, step: str, **details: Any) -> Mapping[str, Any]:
+    def _next_log_entry(self, step: str, **details: Any) -> Mapping[str, Any]:
         """Return the next log entry.
 
         :raises _StepNeeded: the tasks have not run this step yet.

@@ -64,7 +64,7 @@ _DRIVER_OPTIONS = ("driver", "driver_config", "policy", *CALLS)
 _CONFLICTING_BOOLEANS = ("fence", "mesh_only")
 """Boolean options that conflict with other options, and so must be parsed before the conflict check."""
 _TEMPLATE = re.compile(r"\{[{%#]")
-_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
+_TOPOLOGY_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
 # The path and the name are variables, not literals in the template, so that they are never evaluated.
 _READ_FROM_FILE = (
     "{{ lookup('ansible.builtin.file', topology_file)"
@@ -84,7 +84,7 @@ def check_name(name: Any) -> None:
 
     :raises PluginError: the name is invalid or reserved.
     """
-    if not isinstance(name, str) or not _NAME.fullmatch(name) or name in RESERVED_NAMES:
+    if not isinstance(name, str) or not _TOPOLOGY_NAME.fullmatch(name) or name in RESERVED_NAMES:
         raise PluginError(
             f"topology {name!r}: the name must be a string of letters, digits, '_', '-' and '.', and must not be any of"
             f" {', '.join(RESERVED_NAMES)}"
@@ -108,7 +108,7 @@ def check_keys(topology: str, options: Any) -> None:
     if "strategy" not in options:
         raise PluginError(f"topology {topology!r}: strategy: is required")
     try:
-        _check_strategy_and_driver(options, _literals(options))
+        _check_strategy_and_driver(options, _literal_values(options))
     except OptionError as error:
         raise PluginError(f"topology {topology!r}: {error}", error.option) from None
     for key, option in TOPOLOGY_KEYS.items():
@@ -123,14 +123,16 @@ def _may_be_dictionary(value: Any) -> bool:
 def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     """Check the options that depend on the chosen strategy and driver.
 
-    :param known: the options as returned by :func:`_literals`.
+    :param known: the options as returned by :func:`_literal_values`.
 
     :raises OptionError: the strategy or the driver does not support an option.
     """
     strategy = known["strategy"]
     if strategy is not None:
         check_known("strategy", strategy, strategies.NAMES)
-        check_option_names("config", strategy, strategies.options_of(strategy), _keys(options.get("config")))
+        check_option_names(
+            "config", strategy, strategies.options_of(strategy), _keys_with_values(options.get("config"))
+        )
     if known.get("watch") is not None:
         watch_of(known["watch"])
     fail_on = known.get("fail_on") or ()
@@ -146,20 +148,20 @@ def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
     if driver is not None:
         check_known("driver", driver, drivers.NAMES)
         chosen = drivers.options_of(driver)
-        check_option_names("driver_config", driver, chosen, _keys(options.get("driver_config")))
+        check_option_names("driver_config", driver, chosen, _keys_with_values(options.get("driver_config")))
         check_supported(f"driver {driver!r}", chosen, known)
 
 
-def _keys(given: Any) -> list[str]:
+def _keys_with_values(given: Any) -> list[str]:
     return [str(key) for key, value in given.items() if value is not None] if isinstance(given, Mapping) else []
 
 
-def _literals(value: Any, key: str = "") -> Any:
+def _literal_values(value: Any, key: str = "") -> Any:
     """Return a copy with None in place of templates and Vault values, which Ansible resolves later."""
     if isinstance(value, Mapping):
-        return {name: _literals(inner, name) for name, inner in value.items()}
+        return {name: _literal_values(inner, name) for name, inner in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_literals(inner) for inner in value]
+        return [_literal_values(inner) for inner in value]
     if isinstance(value, (bool, int, float)) or (isinstance(value, str) and not _TEMPLATE.search(value)):
         return boolean(value, strict=False) if key in _CONFLICTING_BOOLEANS else value
     return None

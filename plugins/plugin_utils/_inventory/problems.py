@@ -41,7 +41,7 @@ class InventoryProblems:
         keys = ["topologies", topology] if topology else []
         if isinstance(problem, PluginError):
             keys += re.findall(r"[^.\[\]]+", problem.option)
-        line = self._line_of(keys)
+        line = self._find_line_number(keys)
         return f"{problem} ({self._path}{f':{line}' if line else ''})"
 
     def add(self, text: str, reported_on_use: bool = False) -> None:
@@ -65,9 +65,9 @@ class InventoryProblems:
             if not (reported_on_use and has_final_report):
                 Display().error(text)
 
-    def _line_of(self, keys: Sequence[str]) -> int | None:
+    def _find_line_number(self, keys: Sequence[str]) -> int | None:
         """Follow the path of keys as far as it exists in the file, and return the line number of the last key found."""
-        node, line = self._content, None
+        node, line = self._parsed_file, None
         for key in keys:
             found = _find_child(node, key)
             if not found:
@@ -76,7 +76,7 @@ class InventoryProblems:
         return line
 
     @cached_property
-    def _content(self) -> yaml.Node | None:
+    def _parsed_file(self) -> yaml.Node | None:
         try:
             with Path(self._path).open(encoding="utf-8") as file:
                 return yaml.compose(file, yaml.SafeLoader)

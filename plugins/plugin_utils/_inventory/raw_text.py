@@ -56,7 +56,7 @@ class _FastLoader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignor
     """The C version of ``TagLoader``. It is faster, but its error messages are less precise."""
 
 
-def _untagged(loader: Any, node: yaml.Node) -> Any:
+def _construct_without_tag(loader: Any, node: yaml.Node) -> Any:
     if isinstance(node, yaml.ScalarNode):
         return (str if node.tag == "!unsafe" else VaultEncrypted)(loader.construct_scalar(node))
     if isinstance(node, yaml.SequenceNode):
@@ -65,5 +65,5 @@ def _untagged(loader: Any, node: yaml.Node) -> Any:
 
 
 for _tag in ("!vault", "!vault-encrypted", "!unsafe"):
-    TagLoader.add_constructor(_tag, _untagged)
-    _FastLoader.add_constructor(_tag, _untagged)
+    TagLoader.add_constructor(_tag, _construct_without_tag)
+    _FastLoader.add_constructor(_tag, _construct_without_tag)

@@ -16,7 +16,7 @@ from ansible.utils.display import Display
 from ...module_utils._config.argument_spec import DISCOVERY_SPEC
 from ...module_utils._config.topology import source_of
 from ...module_utils._io.secrets import mask
-from ...module_utils._kubernetes.auth import target_of
+from ...module_utils._kubernetes.auth import api_server_key
 from ...module_utils._model.errors import ClusterError, OptionError
 from ...module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ...module_utils._model.options import Source
@@ -130,7 +130,7 @@ def digest_of(topology: str, params: Mapping[str, Any]) -> str:
 def _api_server(config: Mapping[str, Any]) -> Any:
     """Return the API server target from the kubeconfig or environment. If it is invalid, the discovery reports why."""
     try:
-        return target_of(defaultdict(lambda: None, config))
+        return api_server_key(defaultdict(lambda: None, config))
     except (ClusterError, TypeError, ValueError):
         return None
 

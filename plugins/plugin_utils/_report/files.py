@@ -40,14 +40,14 @@ class ReportFile:
         )
         if not check_mode:
             self._replace(path)
-        return changed, _diff(str(self.path), before or "", self.text) if changed else {}
+        return changed, _file_diff(str(self.path), before or "", self.text) if changed else {}
 
     def _replace(self, path: Path) -> None:
         # The suffix must not be .prom: the collector reads each file with that suffix, even a hidden one.
         descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", suffix=".tmp", dir=path.parent)
         try:
             with os.fdopen(descriptor, "wb") as file:
-                file.write(_encoded(self.text))
+                file.write(_encode_utf8(self.text))
                 os.fchmod(file.fileno(), self.mode)
             os.replace(name, path)
         except BaseException:
@@ -69,12 +69,12 @@ def _read(path: Path) -> tuple[str | None, int]:
         return None, 0
 
 
-def _encoded(text: str) -> bytes:
+def _encode_utf8(text: str) -> bytes:
     """Encode text as UTF-8, and escape the lone surrogates that node names may contain."""
     return text.encode(errors="backslashreplace")
 
 
-def _diff(path: str, before: str, after: str) -> dict[str, Any]:
+def _file_diff(path: str, before: str, after: str) -> dict[str, Any]:
     if max(len(before), len(after)) > _MAX_DIFF_LENGTH:
         return {
             "before_header": path,

@@ -30,7 +30,7 @@ def host_result(host: str, variables: Mapping[str, Any]) -> TopologyResult | Non
     return parse_result(host, result, str(failure or ""))
 
 
-def failure_of(one: TopologyResult, allow: Collection[str] | None) -> dict[str, Any]:
+def failed_task_result(one: TopologyResult, allow: Collection[str] | None) -> dict[str, Any]:
     """Return the task result that fails the topology's host, or an empty dictionary if the host should not fail.
 
     :param allow: for a check, the verdicts to accept in addition to ``whole``. With None, only failed runs fail.

@@ -49,13 +49,13 @@ class Layout:
     apart_top: float = 0.0
 
 
-def layout(sizes: Sequence[int], apart: int) -> Layout:
+def lay_out_graph(sizes: Sequence[int], apart: int) -> Layout:
     """Lay out the islands in rows, and the remaining nodes in a grid below them.
 
     :param sizes: the number of nodes in each island, at least one each.
     :param apart: the number of nodes that are in no island.
     """
-    rows = list(_rows([_ring(size) for size in sizes]))
+    rows = list(_split_into_rows([_ring_for_island(size) for size in sizes]))
     widths = [_row_width(row) for row in rows]
     columns = max(1, min(apart, int((MAX_WIDTH - 4 * _MARGIN) // (2 * NODE_RADIUS + _NODE_SPACING))))
     apart_width = columns * (2 * NODE_RADIUS + _NODE_SPACING) + 2 * _MARGIN if apart else 0.0
@@ -65,7 +65,7 @@ def layout(sizes: Sequence[int], apart: int) -> Layout:
     for row, row_width in zip(rows, widths):
         islands += _place_row(row, (width - row_width) / 2, top)
         top += 2 * max(_hull_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
-    points = tuple(_grid(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))
+    points = tuple(_grid_points(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))
     bottom = points[-1].y + NODE_RADIUS + _MARGIN if points else top - _GAP
     return Layout(width, bottom + _MARGIN, tuple(islands), points, top)
 
@@ -76,7 +76,7 @@ class _Ring:
     radius: float
 
 
-def _ring(size: int) -> _Ring:
+def _ring_for_island(size: int) -> _Ring:
     """Return a ring large enough that its nodes do not touch and the links between them are visible."""
     if size == 1:
         return _Ring(1, 0.0)
@@ -92,7 +92,7 @@ def _row_width(row: Sequence[_Ring]) -> float:
     return sum(2 * _hull_radius(ring) for ring in row) + _GAP * (len(row) - 1)
 
 
-def _rows(rings: Sequence[_Ring]) -> Iterator[list[_Ring]]:
+def _split_into_rows(rings: Sequence[_Ring]) -> Iterator[list[_Ring]]:
     row: list[_Ring] = []
     for ring in rings:
         if row and _row_width([*row, ring]) > MAX_WIDTH - 2 * _MARGIN:
@@ -108,17 +108,17 @@ def _place_row(row: Sequence[_Ring], left: float, top: float) -> Iterator[Island
     for ring in row:
         hull = _hull_radius(ring)
         centre = Point(left + hull, middle)
-        nodes = tuple(_on_ring(centre, ring, place) for place in range(ring.size))
+        nodes = tuple(_point_on_ring(centre, ring, place) for place in range(ring.size))
         yield IslandShape(centre, hull, nodes, Point(centre.x, middle + hull + _LABEL_HEIGHT - 4))
         left += 2 * hull + _GAP
 
 
-def _on_ring(centre: Point, ring: _Ring, place: int) -> Point:
+def _point_on_ring(centre: Point, ring: _Ring, place: int) -> Point:
     angle = 2 * math.pi * place / ring.size - math.pi / 2
     return Point(centre.x + ring.radius * math.cos(angle), centre.y + ring.radius * math.sin(angle))
 
 
-def _grid(count: int, columns: int, left: float, top: float) -> Iterator[Point]:
+def _grid_points(count: int, columns: int, left: float, top: float) -> Iterator[Point]:
     step = 2 * NODE_RADIUS + _NODE_SPACING
     for place in range(count):
         row, column = divmod(place, columns)

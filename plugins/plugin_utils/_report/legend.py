@@ -14,7 +14,7 @@ from . import mesh_drawing as graph
 from .markup import element
 from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
-_LINKS = {
+_LINK_LABELS = {
     BOTH: "linked",
     ONE_END: "only one end lists the link",
     NONE: "missing link",
@@ -38,19 +38,21 @@ def legend(result: TopologyResult, small: bool) -> Iterator[LegendItem]:
 def _graph_legend(result: TopologyResult) -> Iterator[LegendItem]:
     kinds = graph.link_states_in_islands(result)
     for kind in (BOTH, ONE_END, NONE):
-        if kind in kinds and (kind != NONE or graph.draws_missing(result)):
-            yield LegendItem(_LINKS[kind], element("path", d="M1 7H27", class_=f"link {kind}"), 28)
+        if kind in kinds and (kind != NONE or graph.can_draw_missing_links(result)):
+            yield LegendItem(_LINK_LABELS[kind], element("path", d="M1 7H27", class_=f"link {kind}"), 28)
     if any(line.action == "connect" for line in result.plan or ()):
         yield LegendItem("would be connected", element("path", d="M1 7H27", class_=f"link {graph.PLANNED_LINK}"), 28)
     if result.undesired:
         yield LegendItem("not desired", element("path", d="M7 1l6 6l-6 6l-6 -6z", class_="node i"), 14)
     if result.unreachable or result.outside_islands:
         yield LegendItem("unreachable", element("circle", cx="7", cy="7", r="5.5", class_="node i dark"), 14)
-    if not graph.draws_missing(result):
+    if not graph.can_draw_missing_links(result):
         yield LegendItem("too many links are missing inside islands to draw; see the count above")
 
 
 def _matrix_legend() -> Iterator[LegendItem]:
     for kind, (top, height) in _CELL_TOPS.items():
-        yield LegendItem(_LINKS[kind], element("path", d=f"M1 {top}h12v{height}h-12z", class_=f"cell {kind} i0"), 14)
+        yield LegendItem(
+            _LINK_LABELS[kind], element("path", d=f"M1 {top}h12v{height}h-12z", class_=f"cell {kind} i0"), 14
+        )
     yield LegendItem("each frame is an island; rows and columns are in the same order")

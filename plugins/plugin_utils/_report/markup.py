@@ -19,11 +19,11 @@ def element(name: str, /, *children: object, **attributes: object) -> Markup:
     text is escaped, and its invisible characters are shown as escape sequences.
     """
     opening = "".join(
-        f' {key.rstrip("_").replace("_", "-")}="{_safe(value)}"'
+        f' {key.rstrip("_").replace("_", "-")}="{_escape_html(value)}"'
         for key, value in attributes.items()
         if value is not None
     )
-    inner = "".join(map(_safe, children))
+    inner = "".join(map(_escape_html, children))
     return Markup(f"<{name}{opening}>{inner}</{name}>")  # noqa: S704
 
 
@@ -35,10 +35,10 @@ def escape_invisible(text: str) -> str:
     """Replace each invisible or formatting character with a visible escape sequence."""
     if text.isascii() and text.isprintable():
         return text
-    return "".join(_visible(character) for character in text)
+    return "".join(_escape_character(character) for character in text)
 
 
-def _visible(character: str) -> str:
+def _escape_character(character: str) -> str:
     if character == "\n":
         return "↵ "
     if unicodedata.category(character) in _INVISIBLE:
@@ -46,7 +46,7 @@ def _visible(character: str) -> str:
     return character
 
 
-def _safe(value: object) -> Markup:
+def _escape_html(value: object) -> Markup:
     return value if isinstance(value, Markup) else escape(escape_invisible(str(value)))
 
 

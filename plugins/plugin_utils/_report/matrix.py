@@ -11,55 +11,55 @@ from itertools import groupby
 from markupsafe import Markup
 
 from .markup import element
-from .mesh_drawing import colour, description
+from .mesh_drawing import graph_alt_text, island_colour_class
 from .topology_result import BOTH, NONE, ONE_END, UNKNOWN, TopologyResult
 
 MAX_NODES = 1000
 _MAX_RUNS = 40_000
-_LEFT = 34.0
+_LEFT_MARGIN = 34.0
 _CELL_SIZES = ((60, 12.0), (120, 7.5), (250, 5.0), (500, 3.0), (MAX_NODES, 1.5))
-_STEPS = (1, 5, 10, 50, 100)
+_LABEL_INTERVALS = (1, 5, 10, 50, 100)
 _ROW_LABEL_HEIGHT, _COLUMN_LABEL_WIDTH = 11, 26
 """The height that a row number needs, and the width that a column number needs."""
 _CELL_HEIGHTS = {BOTH: 0.88, ONE_END: 0.6, NONE: 0.34, UNKNOWN: 0.15}
 """The relative height of a cell by link state. Worse states are thinner, so they differ even without colour."""
 
-_Run = tuple[int, int, int, str]
+_CellRun = tuple[int, int, int, str]
 
 
 def matrix(result: TopologyResult) -> Markup | None:
     """Return the matrix as SVG, ordered by island, or None if it has too many nodes or cell runs to draw."""
     names = result.ordered_nodes
-    runs: list[_Run] = []
+    runs: list[_CellRun] = []
     if len(names) > MAX_NODES:
         return None
-    for run in _runs(result):
+    for run in _cell_runs(result):
         runs.append(run)
         if len(runs) > _MAX_RUNS:
             return None
     side = next(side for most, side in _CELL_SIZES if len(names) <= most)
-    width = _LEFT + side * len(names) + 2
+    width = _LEFT_MARGIN + side * len(names) + 2
     return element(
         "svg",
-        element("title", description(result)),
-        *_blocks(result, side),
-        *_cells(result, runs, side),
-        *_numbers(names, side),
+        element("title", graph_alt_text(result)),
+        *_draw_island_frames(result, side),
+        *_draw_cells(result, runs, side),
+        *_draw_axis_numbers(names, side),
         role="img",
         class_="matrix",
-        aria_label=description(result),
-        viewBox=f"0 0 {_round(width)} {_round(width)}",
-        width=_round(width),
-        height=_round(width),
+        aria_label=graph_alt_text(result),
+        viewBox=f"0 0 {_svg_number(width)} {_svg_number(width)}",
+        width=_svg_number(width),
+        height=_svg_number(width),
     )
 
 
-def _runs(result: TopologyResult) -> Iterator[_Run]:
+def _cell_runs(result: TopologyResult) -> Iterator[_CellRun]:
     """Yield ``(row, column, length, state)`` for each run of adjacent cells with the same link state."""
     island_of = {name: place for place, island in enumerate(result.islands) for name in island}
     for row, one in enumerate(result.ordered_nodes):
         peers = frozenset(result.islands[island_of[one]]) if one in island_of else frozenset()
-        marks = _row(result, one, peers & result.desired if one in result.desired else frozenset())
+        marks = _row_link_states(result, one, peers & result.desired if one in result.desired else frozenset())
         column = 0
         for mark, cells in groupby(marks):
             length = sum(1 for _cell in cells)
@@ -68,7 +68,7 @@ def _runs(result: TopologyResult) -> Iterator[_Run]:
             column += length
 
 
-def _row(result: TopologyResult, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
+def _row_link_states(result: TopologyResult, one: str, expected_peers: frozenset[str]) -> Iterator[str]:
     """Yield the link states of one row. This inlines :meth:`TopologyResult.link_state`, to handle a million cells.
 
     :param missed: the peers whose link counts as missing if absent, namely the desired nodes of the same island.
@@ -91,44 +91,60 @@ def _row(result: TopologyResult, one: str, expected_peers: frozenset[str]) -> It
             yield NONE if other in expected_peers else ""
 
 
-def _cells(result: TopologyResult, runs: list[_Run], side: float) -> Iterator[Markup]:
-    colours = [colour(number) for number, island in enumerate(result.islands, start=1) for _node in island]
-    colours += [colour(0)] * len(result.outside_islands)
+def _draw_cells(result: TopologyResult, runs: list[_CellRun], side: float) -> Iterator[Markup]:
+    colours = [island_colour_class(number) for number, island in enumerate(result.islands, start=1) for _node in island]
+    colours += [island_colour_class(0)] * len(result.outside_islands)
     paths: dict[str, list[str]] = {}
     for row, column, length, mark in runs:
-        share, width = _CELL_HEIGHTS[mark], _round(length * side)
-        top = _round(_LEFT + (row + (1 - share) / 2) * side)
-        d = f"M{_round(_LEFT + column * side)} {top}h{width}v{_round(side * share)}h-{width}z"
+        share, width = _CELL_HEIGHTS[mark], _svg_number(length * side)
+        top = _svg_number(_LEFT_MARGIN + (row + (1 - share) / 2) * side)
+        d = f"M{_svg_number(_LEFT_MARGIN + column * side)} {top}h{width}v{_svg_number(side * share)}h-{width}z"
         paths.setdefault(f"cell {mark} {colours[row]}", []).append(d)
     for classes, drawn in paths.items():
         yield element("path", d="".join(drawn), class_=classes)
 
 
-def _blocks(result: TopologyResult, side: float) -> Iterator[Markup]:
+def _draw_island_frames(result: TopologyResult, side: float) -> Iterator[Markup]:
     start = 0
     for number, island in enumerate(result.islands, start=1):
-        at, size = _LEFT + start * side, len(island) * side
-        place = {"x": _round(at), "y": _round(at), "width": _round(size), "height": _round(size)}
-        yield element("rect", element("title", f"island {number}"), class_=f"block {colour(number)}", **place)
+        at, size = _LEFT_MARGIN + start * side, len(island) * side
+        place = {
+            "x": _svg_number(at),
+            "y": _svg_number(at),
+            "width": _svg_number(size),
+            "height": _svg_number(size),
+        }
+        yield element(
+            "rect", element("title", f"island {number}"), class_=f"block {island_colour_class(number)}", **place
+        )
         start += len(island)
 
 
-def _numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
+def _draw_axis_numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
     """Yield as many row and column numbers as fit. Row numbers have the node's name as a tooltip."""
-    down, across = _step(side, _ROW_LABEL_HEIGHT), _step(side, _COLUMN_LABEL_WIDTH)
+    down, across = _label_interval(side, _ROW_LABEL_HEIGHT), _label_interval(side, _COLUMN_LABEL_WIDTH)
     for number, name in enumerate(names, start=1):
-        at = _LEFT + (number - 0.5) * side
+        at = _LEFT_MARGIN + (number - 0.5) * side
         if number == 1 or number % down == 0:
             title = element("title", f"{number} {name}")
-            yield element("text", title, number, x=_round(_LEFT - 5), y=_round(at + 4), class_="row")
+            yield element(
+                "text",
+                title,
+                number,
+                x=_svg_number(_LEFT_MARGIN - 5),
+                y=_svg_number(at + 4),
+                class_="row",
+            )
         if number == 1 or number % across == 0:
-            yield element("text", number, x=_round(at), y=_round(_LEFT - 6), class_="column")
+            yield element(
+                "text", number, x=_svg_number(at), y=_svg_number(_LEFT_MARGIN - 6), class_="column"
+            )
 
 
-def _step(side: float, label_size: float) -> int:
+def _label_interval(side: float, label_size: float) -> int:
     """Return the interval between numbered rows or columns at which no label overlaps, including the first one."""
-    return next(step for step in _STEPS if max(step - 1, 1) * side >= label_size)
+    return next(step for step in _LABEL_INTERVALS if max(step - 1, 1) * side >= label_size)
 
 
-def _round(number: float) -> str:
+def _svg_number(number: float) -> str:
     return f"{number:.2f}".rstrip("0").rstrip(".")

@@ -10,7 +10,7 @@ from itertools import combinations
 
 from markupsafe import Markup
 
-from .layout import NODE_RADIUS, Layout, Point, layout
+from .layout import NODE_RADIUS, Layout, Point, lay_out_graph
 from .markup import element
 from .topology_result import BOTH, NONE, ONE_END, TopologyResult
 from .words import count
@@ -29,24 +29,24 @@ _ZOOM = 1.25
 
 def graph(result: TopologyResult) -> Markup:
     """Return an SVG graph of the numbered nodes, their links and islands, and the planned connects."""
-    plan = layout([len(island) for island in result.islands], len(result.outside_islands))
-    points = _points(result, plan)
+    plan = lay_out_graph([len(island) for island in result.islands], len(result.outside_islands))
+    points = _node_positions(result, plan)
     return element(
         "svg",
-        element("title", description(result)),
-        _hulls(plan),
-        *_links(result, points),
-        _labels(plan),
-        *(_node(result, number, name, points[name]) for number, name in enumerate(result.ordered_nodes, start=1)),
+        element("title", graph_alt_text(result)),
+        _draw_island_outlines(plan),
+        *_draw_links(result, points),
+        _draw_island_labels(plan),
+        *(_draw_node(result, number, name, points[name]) for number, name in enumerate(result.ordered_nodes, start=1)),
         role="img",
         class_="graph",
-        aria_label=description(result),
-        viewBox=f"0 0 {_round(plan.width)} {_round(plan.height)}",
-        width=_round(plan.width * _ZOOM),
+        aria_label=graph_alt_text(result),
+        viewBox=f"0 0 {_svg_number(plan.width)} {_svg_number(plan.height)}",
+        width=_svg_number(plan.width * _ZOOM),
     )
 
 
-def description(result: TopologyResult) -> str:
+def graph_alt_text(result: TopologyResult) -> str:
     """Return the graph's alternative text for screen readers. The node list beside the graph has the details."""
     parts = [f"island {number}: {count(island, 'node')}" for number, island in enumerate(result.islands, start=1)]
     if result.outside_islands:
@@ -59,32 +59,39 @@ def link_states_in_islands(result: TopologyResult) -> frozenset[str]:
     return frozenset(kind for kind, pairs in _links_by_state(result).items() if pairs)
 
 
-def draws_missing(result: TopologyResult) -> bool:
+def can_draw_missing_links(result: TopologyResult) -> bool:
     """Whether few enough links are missing inside islands to draw each one without hiding the graph."""
     return len(_links_by_state(result)[NONE]) <= _MAX_MISSING_LINKS
 
 
-def _points(result: TopologyResult, plan: Layout) -> dict[str, Point]:
+def _node_positions(result: TopologyResult, plan: Layout) -> dict[str, Point]:
     points = {
         name: point for names, island in zip(result.islands, plan.islands) for name, point in zip(names, island.nodes)
     }
     return {**points, **dict(zip(result.outside_islands, plan.apart))}
 
 
-def _hulls(plan: Layout) -> Markup:
+def _draw_island_outlines(plan: Layout) -> Markup:
     hulls = []
     for number, island in enumerate(plan.islands, start=1):
-        x, y = _round(island.centre.x), _round(island.centre.y)
-        hulls.append(element("circle", cx=x, cy=y, r=_round(island.radius), class_=f"hull {colour(number)}"))
+        x, y = _svg_number(island.centre.x), _svg_number(island.centre.y)
+        hulls.append(
+            element(
+                "circle", cx=x, cy=y, r=_svg_number(island.radius), class_=f"hull {island_colour_class(number)}"
+            )
+        )
     return element("g", *hulls)
 
 
-def _labels(plan: Layout) -> Markup:
+def _draw_island_labels(plan: Layout) -> Markup:
     """Return the island labels. They are drawn over the links, with an outline that keeps them readable."""
     labels = [(f"island {number}", island.label) for number, island in enumerate(plan.islands, start=1)]
     if plan.apart:
         labels.append(("in no island", Point(plan.width / 2, plan.apart_top + 11)))
-    texts = (element("text", text, x=_round(at.x), y=_round(at.y), class_="label") for text, at in labels)
+    texts = (
+        element("text", text, x=_svg_number(at.x), y=_svg_number(at.y), class_="label")
+        for text, at in labels
+    )
     return element("g", *texts)
 
 
@@ -98,50 +105,50 @@ def _links_by_state(result: TopologyResult) -> dict[str, list[tuple[str, str]]]:
     return pairs
 
 
-def _links(result: TopologyResult, points: dict[str, Point]) -> Iterator[Markup]:
+def _draw_links(result: TopologyResult, points: dict[str, Point]) -> Iterator[Markup]:
     pairs = _links_by_state(result)
-    if not draws_missing(result):
+    if not can_draw_missing_links(result):
         pairs[NONE] = []
     planned = [(line.observer, line.node) for line in result.plan or () if line.action == "connect"]
     pairs[PLANNED_LINK] = [pair for pair in planned if points.keys() >= set(pair)]
     for kind in (BOTH, NONE, ONE_END, PLANNED_LINK):
         if pairs[kind]:
-            d = "".join(_line(points[one], points[other]) for one, other in pairs[kind])
-            yield element("path", d=d, class_=f"link {kind}{_thickness(len(pairs[kind]))}")
+            d = "".join(_svg_line_path(points[one], points[other]) for one, other in pairs[kind])
+            yield element("path", d=d, class_=f"link {kind}{_line_width_class(len(pairs[kind]))}")
 
 
-def _thickness(lines: int) -> str:
+def _line_width_class(lines: int) -> str:
     """The class for thinner lines if there are many, so that hundreds of links do not hide a missing one."""
     return " hair" if lines > 200 else " thin" if lines > 40 else ""
 
 
-def _line(one: Point, other: Point) -> str:
-    return f"M{_round(one.x)} {_round(one.y)}L{_round(other.x)} {_round(other.y)}"
+def _svg_line_path(one: Point, other: Point) -> str:
+    return f"M{_svg_number(one.x)} {_svg_number(one.y)}L{_svg_number(other.x)} {_svg_number(other.y)}"
 
 
-def _node(result: TopologyResult, number: int, name: str, point: Point) -> Markup:
+def _draw_node(result: TopologyResult, number: int, name: str, point: Point) -> Markup:
     """Draw a node as a disc if it is desired, or else as a diamond. The outline is dashed if it is unreachable."""
-    x, y = _round(point.x), _round(point.y)
+    x, y = _svg_number(point.x), _svg_number(point.y)
     place = next((at for at, island in enumerate(result.islands, start=1) if name in island), 0)
-    classes = f"node {colour(place)}{' dark' if name in result.unreachable or not place else ''}"
+    classes = f"node {island_colour_class(place)}{' dark' if name in result.unreachable or not place else ''}"
     if name not in result.undesired:
-        shape = element("circle", cx=x, cy=y, r=_round(NODE_RADIUS), class_=classes)
+        shape = element("circle", cx=x, cy=y, r=_svg_number(NODE_RADIUS), class_=classes)
     else:
         side = NODE_RADIUS - 0.4
-        d = f"M{x} {_round(point.y - side)}l{side} {side}l-{side} {side}l-{side} -{side}z"
+        d = f"M{x} {_svg_number(point.y - side)}l{side} {side}l-{side} {side}l-{side} -{side}z"
         shape = element("path", d=d, class_=classes)
     return element(
         "g",
         element("title", f"{number} {name}"),
         shape,
-        element("text", number, x=x, y=_round(point.y + 4), class_="number"),
+        element("text", number, x=x, y=_svg_number(point.y + 4), class_="number"),
     )
 
 
-def colour(island: int) -> str:
+def island_colour_class(island: int) -> str:
     """Return the CSS class for the colour of an island. Islands count from 1, and 0 means no island."""
     return f"i{(island - 1) % COLOURS}" if island else "i"
 
 
-def _round(number: float) -> str:
+def _svg_number(number: float) -> str:
     return f"{number:.1f}".removesuffix(".0")

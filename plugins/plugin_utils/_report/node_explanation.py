@@ -32,12 +32,12 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
         if result.knows_node:
             head, *rows = result.story
             lines.append(TableLine(printable(f"{result.topology}: {head.text}"), WARN if head.good is False else GOOD))
-            lines += [line for row in rows for line in _wrapped(row, width)]
+            lines += [line for row in rows for line in _wrap_line(row, width)]
     if not lines and any(result.story for result in ordered):
         names = frozenset[str]().union(*(result.desired | result.members for result in ordered))
         lines.append(TableLine(printable(unknown_node_message(query, names)), WARN))
         advice = next(result.story for result in ordered if result.story)[1:]
-        lines += [line for row in advice for line in _wrapped(row, width)]
+        lines += [line for row in advice for line in _wrap_line(row, width)]
     return [*lines, *_unexplained_topologies(query, ordered)]
 
 
@@ -51,7 +51,7 @@ def _unexplained_topologies(query: str, results: Sequence[TopologyResult]) -> It
             yield TableLine(f"{printable(result.topology)}: {text}", WARN)
 
 
-def _wrapped(row: ExplanationRow, width: int) -> Iterator[TableLine]:
+def _wrap_line(row: ExplanationRow, width: int) -> Iterator[TableLine]:
     label = f"  {row.part.ljust(_LABEL_WIDTH)}"
     text = printable(truncate(row.text, _MAX_TEXT_LENGTH))
     level = WARN if row.good is False else GOOD

@@ -44,10 +44,10 @@ class NodeGroup(NamedTuple):
 
 
 def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
-    remarks = _Remarks(result)
+    remarks = _NodeRemarks(result)
     max_expanded = _MAX_EXPANDED if len(result.ordered_nodes) <= graph.MAX_NODES else 0
     folded: list[str] = []
-    for title, names in _groups(result):
+    for title, names in _island_groups(result):
         is_folded = len(names) > max_expanded
         yield NodeGroup(title, [remarks.row(name, bare=is_folded) for name in names], is_folded)
         folded += names if is_folded else ()
@@ -58,7 +58,7 @@ def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
         yield NodeGroup(title, shown, omitted=len(found) - len(shown))
 
 
-def _groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
+def _island_groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
     """Yield ``(title, nodes)`` for each island. Single-node islands come last and share one group."""
     large = [island for island in result.islands if len(island) > 1]
     alone = [name for island in result.islands[len(large) :] for name in island]
@@ -72,21 +72,21 @@ def _groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:
         yield f"In no island · {count(result.outside_islands, 'node')}", result.outside_islands
 
 
-class _Remarks:
+class _NodeRemarks:
     def __init__(self, result: TopologyResult) -> None:
         self._result = result
         self._number = {name: number for number, name in enumerate(result.ordered_nodes, start=1)}
         self._island = {name: number for number, island in enumerate(result.islands, start=1) for name in island}
-        self._partners = _partners(result)
+        self._partners = _peers_with_broken_links(result)
         self._plan: dict[str, list[str]] = {}
         for line in result.plan or ():
-            self._plan.setdefault(line.node, []).append(_planned(line.action, line.reason))
+            self._plan.setdefault(line.node, []).append(_describe_planned_action(line.action, line.reason))
 
     def row(self, name: str, bare: bool = False) -> NodeRow:
         island = self._island.get(name, 0)
         dark = name in self._result.unreachable or not island
         undesired = name in self._result.undesired
-        classes = f"chip {graph.colour(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
+        classes = f"chip {graph.island_colour_class(island)}{' stray' if undesired else ''}{' dark' if dark else ''}"
         return NodeRow(self._number[name], name, classes, [] if bare else self.of(name))
 
     def of(self, name: str) -> list[str]:
@@ -100,23 +100,23 @@ class _Remarks:
         elif result.was_read and name in result.desired and name not in result.members:
             texts.append("not read")
         missing, one_sided = self._partners.get(name, ([], []))
-        texts += [f"missing link to {self._numbers(missing)}"] if missing else []
-        texts += [f"only one end lists the link with {self._numbers(one_sided)}"] if one_sided else []
+        texts += [f"missing link to {self._format_node_numbers(missing)}"] if missing else []
+        texts += [f"only one end lists the link with {self._format_node_numbers(one_sided)}"] if one_sided else []
         return [*texts, *(text for text in dict.fromkeys(self._plan.get(name, ())) if text)]
 
-    def _numbers(self, names: Sequence[str]) -> str:
+    def _format_node_numbers(self, names: Sequence[str]) -> str:
         numbers = sorted(self._number[name] for name in names)
         shown = ", ".join(map(str, numbers[:_MAX_PEERS_SHOWN]))
         return shown if len(numbers) <= _MAX_PEERS_SHOWN else f"{shown} and {len(numbers) - _MAX_PEERS_SHOWN} more"
 
 
-def _planned(action: str, reason: str) -> str:
+def _describe_planned_action(action: str, reason: str) -> str:
     return {"connect": "would be connected", "prune": "would be pruned", "keep": _KEEP_REMARKS.get(reason, reason)}.get(
         action, ""
     )
 
 
-def _partners(result: TopologyResult) -> Mapping[str, tuple[list[str], list[str]]]:
+def _peers_with_broken_links(result: TopologyResult) -> Mapping[str, tuple[list[str], list[str]]]:
     """Map each node to two lists of peers in its island: those with a missing link, and those with a one-way link."""
     partners: dict[str, tuple[list[str], list[str]]] = {}
     for one, other in (pair for island in result.islands for pair in result.missing(island)):

@@ -19,12 +19,14 @@ from .templates import render_template
 from .topology_result import TopologyResult, by_name
 from .words import BAD, GOOD, NOTICE, STATUSES, WARN, Status, status_of
 
-_POLICY = f"default-src 'none'; style-src '{STYLE_HASH}'; img-src data:; base-uri 'none'; form-action 'none'"
+_CONTENT_SECURITY_POLICY = (
+    f"default-src 'none'; style-src '{STYLE_HASH}'; img-src data:; base-uri 'none'; form-action 'none'"
+)
 _ICON_COLOURS = {BAD: "#c62836", WARN: "#c78a1b", NOTICE: "#2f74bd", GOOD: "#23925a"}
-_NOW = re.compile(r'<(time|span) [^>]*data-now="">[^<]*</\1>')
+_TIMESTAMP_ELEMENT = re.compile(r'<(time|span) [^>]*data-now="">[^<]*</\1>')
 
 
-def page(
+def render_page(
     results: Sequence[TopologyResult],
     title: str,
     time: str,
@@ -49,22 +51,22 @@ def page(
             section(result, f"t{number}", commands.get(result.topology, ""))
             for number, result in enumerate(ranked, start=1)
         ],
-        policy=_POLICY,
-        icon=_icon(_ICON_COLOURS[level]),
+        policy=_CONTENT_SECURITY_POLICY,
+        icon=_favicon_url(_ICON_COLOURS[level]),
         style=Markup(STYLE),  # noqa: S704
     )
 
 
 def without_timestamps(text: str) -> str:
     """Return the page without the parts that differ in every run, so that two pages can be compared."""
-    return _NOW.sub("", text)
+    return _TIMESTAMP_ELEMENT.sub("", text)
 
 
 def worst_first(results: Sequence[TopologyResult]) -> list[TopologyResult]:
     return sorted(by_name(results), key=lambda result: status_of(result).rank)
 
 
-def _icon(colour: str) -> str:
+def _favicon_url(colour: str) -> str:
     circle = f'<circle cx="8" cy="8" r="7" fill="{colour}"/>'
     return "data:image/svg+xml," + quote(f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16">{circle}</svg>')
 

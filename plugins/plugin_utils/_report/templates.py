@@ -21,10 +21,10 @@ _INDENTATION = re.compile(r"^ +", re.MULTILINE)
 
 def render_template(template: str, **values: object) -> str:
     """Render a template from the role ``report``, given by its file name."""
-    return _environment().get_template(template).render(values)
+    return _jinja_environment().get_template(template).render(values)
 
 
-class _Loader(FileSystemLoader):
+class _UnindentingLoader(FileSystemLoader):
     """A template loader that strips indentation, which would make up a third of the page's size."""
 
     def get_source(self, environment: Environment, template: str) -> tuple[str, str, Callable[[], bool]]:
@@ -33,15 +33,19 @@ class _Loader(FileSystemLoader):
 
 
 @cache
-def _environment() -> Environment:
+def _jinja_environment() -> Environment:
     environment = Environment(
-        loader=_Loader(_DIRECTORY), autoescape=True, finalize=_visible, undefined=StrictUndefined, trim_blocks=True
+        loader=_UnindentingLoader(_DIRECTORY),
+        autoescape=True,
+        finalize=_escape_invisible_in_value,
+        undefined=StrictUndefined,
+        trim_blocks=True,
     )
     environment.filters["clipped"] = truncate
     environment.filters["format_time"] = format_time
     return environment
 
 
-def _visible(value: object) -> object:
+def _escape_invisible_in_value(value: object) -> object:
     """Make the invisible characters in a template value visible, before the value is escaped."""
     return escape_invisible(value) if isinstance(value, str) and not isinstance(value, Markup) else value

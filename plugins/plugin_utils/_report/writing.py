@@ -40,7 +40,7 @@ def write_files(
     :raises AnsibleActionFail: a file cannot be written, or an option is invalid.
     """
     result: dict[str, Any] = {"changed": False, "files": [], "diff": []}
-    for file in _files(results, options, variables):
+    for file in _report_files(results, options, variables):
         changed, diff = _write_or_fail(file, check_mode)
         result["changed"] |= changed
         result["files"].append(str(file.path))
@@ -53,19 +53,19 @@ def path_of(path: str) -> Path:
     return Path(path).absolute()
 
 
-def _files(
+def _report_files(
     results: Sequence[TopologyResult], options: Mapping[str, Any], variables: Mapping[str, Any]
 ) -> Iterator[ReportFile]:
-    mode = _mode(options["mode"])
-    refresh = _refresh(options["refresh"])
+    mode = _parse_file_mode(options["mode"])
+    refresh = _parse_refresh_seconds(options["refresh"])
     if options["page"]:
-        text = page.page(results, options["title"], utc_now(), refresh, _commands(variables))
+        text = page.render_page(results, options["title"], utc_now(), refresh, _converge_commands(variables))
         yield ReportFile(path_of(options["page"]), text, mode, page.without_timestamps)
     if options["metrics"]:
         yield ReportFile(path_of(options["metrics"]), metrics.metrics(results), mode, metrics.without_timestamps)
 
 
-def _commands(variables: Mapping[str, Any]) -> dict[str, str]:
+def _converge_commands(variables: Mapping[str, Any]) -> dict[str, str]:
     """Return the command line that converges each topology of the inventory, keyed by topology name."""
     sources = [word for source in variables.get("ansible_inventory_sources") or () for word in ("-i", str(source))]
     start = ["ansible-playbook", *sources, "selfheal.cluster.converge", "--limit"]
@@ -80,7 +80,7 @@ def _write_or_fail(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, 
     raise AnsibleActionFail(f"{file.path} cannot be written: {problem}")
 
 
-def _refresh(given: str) -> int:
+def _parse_refresh_seconds(given: str) -> int:
     """Return the whole seconds after which a browser reloads the page."""
     try:
         return math.ceil(duration_of("refresh", given))
@@ -89,7 +89,7 @@ def _refresh(given: str) -> int:
     raise AnsibleActionFail(problem)
 
 
-def _mode(mode: Any) -> int:
+def _parse_file_mode(mode: Any) -> int:
     """Parse the option ``mode``.
 
     :raises AnsibleActionFail: the value is not an octal number such as ``"0644"``.

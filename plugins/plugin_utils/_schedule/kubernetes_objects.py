@@ -30,19 +30,21 @@ _MINUTE, _HOUR, _DAY = 60, 3600, 86400
 _PBKDF2_ITERATIONS = 100_000
 
 
-def topologies_of(files: Mapping[str, str]) -> dict[str, dict[str, Any]]:
+def parse_topologies(files: Mapping[str, str]) -> dict[str, dict[str, Any]]:
     """Parse inventory files, and return their topologies keyed by file name and then by topology name.
 
     :param files: the text of each file, keyed by file name.
     :raises PluginError: a file is invalid, or has a plain-text secret that would end up in a ConfigMap.
     """
-    return {file: dict(_topologies_in(file, text)) for file, text in files.items()}
+    return {file: dict(_parse_inventory_file(file, text)) for file, text in files.items()}
 
 
-def roles_of(files: Mapping[str, dict[str, Any]], namespace: str, loops: bool, watch: bool | str = AUTO) -> Roles:
+def required_rbac_rules(
+    files: Mapping[str, dict[str, Any]], namespace: str, loops: bool, watch: bool | str = AUTO
+) -> Roles:
     """Return the minimal RBAC rules, per namespace, that the pod's service account needs for these topologies.
 
-    :param files: the result of :func:`topologies_of`.
+    :param files: the result of :func:`parse_topologies`.
     :param namespace: the pod's namespace.
     :param loops: whether the schedule runs as a loop. Only loops watch their sources.
     :param watch: the option ``watch`` for all topologies, or ``auto`` to use each topology's own setting.
@@ -52,9 +54,9 @@ def roles_of(files: Mapping[str, dict[str, Any]], namespace: str, loops: bool, w
     for file, topologies in files.items():
         for topology, options in topologies.items():
             subject = f"{file}: topology {topology!r}"
-            for where in _namespaces(subject, options, namespace):
+            for where in _service_account_namespaces(subject, options, namespace):
                 rules = needed.setdefault(where, {})
-                for resource, verbs in _permissions(subject, options, loops, watch):
+                for resource, verbs in _required_permissions(subject, options, loops, watch):
                     rules.setdefault(resource, set()).update(verbs)
     return {
         where: [
@@ -83,7 +85,7 @@ def check_roles(roles: Any) -> Roles:
     return {namespace: [dict(rule) for rule in rules] for namespace, rules in roles.items()}
 
 
-def cron_of(interval: float) -> str:
+def cron_expression(interval: float) -> str:
     """Return the cron expression that starts a run every ``interval`` seconds.
 
     :raises PluginError: cron cannot express the interval.
@@ -101,7 +103,7 @@ def cron_of(interval: float) -> str:
     )
 
 
-def checksum_of(files: Mapping[str, str], secrets: Mapping[str, str], salt: str) -> str:
+def content_checksum(files: Mapping[str, str], secrets: Mapping[str, str], salt: str) -> str:
     """Return a checksum of the files and secrets, so that changing either changes the Kubernetes object.
 
     Someone who can read the Deployment may not be allowed to read its Secret. The checksum is therefore slow to compute
@@ -111,7 +113,7 @@ def checksum_of(files: Mapping[str, str], secrets: Mapping[str, str], salt: str)
     return hashlib.pbkdf2_hmac("sha256", content, salt.encode(), _PBKDF2_ITERATIONS).hex()[:12]
 
 
-def _topologies_in(file: str, text: str) -> Iterator[tuple[str, Any]]:
+def _parse_inventory_file(file: str, text: str) -> Iterator[tuple[str, Any]]:
     if text.startswith("$ANSIBLE_VAULT"):
         raise PluginError(
             f"{file}: is fully encrypted with Ansible Vault, so the permissions that it needs are unknown. Encrypt only"
@@ -146,11 +148,11 @@ def _check_secrets(subject: str, options: Mapping[str, Any]) -> None:
             )
 
 
-def _namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]:
+def _service_account_namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]:
     """Return the namespaces in which the topology uses the pod's service account."""
-    if not strategies.options_of(_text(subject, "strategy", options)).uses_kubernetes_api:
+    if not strategies.options_of(_literal_string(subject, "strategy", options)).uses_kubernetes_api:
         return []
-    config = _dictionary(subject, options, "config")
+    config = _literal_dictionary(subject, options, "config")
     if any(config.get(key) for key in ("host", "kubeconfig", "context")):
         return []
     option = "namespaces" if config.get("namespaces") else "namespace"
@@ -168,12 +170,12 @@ def _namespaces(subject: str, options: Mapping[str, Any], own: str) -> list[str]
     return list(dict.fromkeys(found))
 
 
-def _permissions(
+def _required_permissions(
     subject: str, options: Mapping[str, Any], loops: bool, watch: bool | str
 ) -> Iterator[tuple[tuple[str, str], tuple[str, ...]]]:
-    config = _dictionary(subject, options, "config")
+    config = _literal_dictionary(subject, options, "config")
     lookups = strategies.options_of(options["strategy"]).options["lookup"]
-    lookup = _text(subject, "config.lookup", config) or lookups.default
+    lookup = _literal_string(subject, "config.lookup", config) or lookups.default
     if lookup not in lookups.choices:
         raise PluginError(f"{subject}: config.lookup: {lookup!r} is not one of {', '.join(lookups.choices)}")
     resource = RESOURCES[lookup]
@@ -183,8 +185,8 @@ def _permissions(
     yield ("", "pods"), ("list",)
     if lookup != "pods":
         yield ("", "services"), ("list",)
-    driver_config = _dictionary(subject, options, "driver_config")
-    if _text(subject, "driver_config.transport", driver_config) == "port_forward":
+    driver_config = _literal_dictionary(subject, options, "driver_config")
+    if _literal_string(subject, "driver_config.transport", driver_config) == "port_forward":
         yield ("", "pods/portforward"), ("create", "get")
 
 
@@ -199,7 +201,7 @@ def _may_watch(subject: str, for_all: bool | str, own: Any) -> bool:
     return watch is not False
 
 
-def _dictionary(subject: str, options: Mapping[str, Any], option: str) -> Mapping[str, Any]:
+def _literal_dictionary(subject: str, options: Mapping[str, Any], option: str) -> Mapping[str, Any]:
     value = options.get(option) or {}
     if _is_template(value):
         raise _template_error(subject, option)
@@ -208,7 +210,7 @@ def _dictionary(subject: str, options: Mapping[str, Any], option: str) -> Mappin
     return value
 
 
-def _text(subject: str, option: str, options: Mapping[str, Any]) -> Any:
+def _literal_string(subject: str, option: str, options: Mapping[str, Any]) -> Any:
     value = options.get(option.rpartition(".")[2])
     if _is_template(value):
         raise _template_error(subject, option)

@@ -16,4 +16,4 @@ def parse_response(query: dns.message.Message, wire: bytes) -> dns.message.Messa
     server, client = socket.socketpair(type=socket.SOCK_DGRAM)
     with server, client:
         server.send(wire[:65535])
-        return nameservers._receive(client, [query], timeout=30)[0]
+        return nameservers._receive_datagram(client, [query], timeout=30)[0]

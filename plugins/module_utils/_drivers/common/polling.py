@@ -10,14 +10,14 @@ from typing import Awaitable, Callable
 
 from ..._model.observation import Observation
 
-_POLL = 0.1
+_POLL_SECONDS = 0.1
 SETTLE_TIMEOUT = 15.0
 """Seconds to wait for a mesh to complete its links. 20 to 50 Erlang nodes need up to 4."""
 UNCHANGED_TIMEOUT = 5.0
 """Seconds without a change in the views after which the wait ends."""
 
 
-async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL) -> bool:
+async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll: float = _POLL_SECONDS) -> bool:
     """Poll a condition every ``poll`` seconds, starting now. Return False if it does not hold within ``seconds``."""
     now = asyncio.get_running_loop().time
     deadline = now() + seconds
@@ -29,7 +29,7 @@ async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll:
 
 
 async def poll_until_stable(
-    holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL
+    holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL_SECONDS
 ) -> None:
     """Wait until the condition holds, then keep checking for ``lasts`` seconds or until it breaks.
 

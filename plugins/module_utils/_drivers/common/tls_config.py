@@ -49,15 +49,15 @@ def load_tls(driver_config: Mapping[str, Any]) -> Optional[Tls]:
     if options["client_cert"] is not None:
         _load_client_certificate(options, context)
     elif options["client_key"] is not None:
-        raise _error("client_cert", "is required by client_key")
+        raise _tls_option_error("client_cert", "is required by client_key")
     return Tls(context, options["check_hostname"] and options["validate_certs"], options["client_cert"] is not None)
 
 
-class _EncryptedKey(Exception):
+class _EncryptedKeyError(Exception):
     pass
 
 
-def _error(key: str, problem: str) -> OptionError:
+def _tls_option_error(key: str, problem: str) -> OptionError:
     return OptionError(f"driver_config.tls.{key}", problem)
 
 
@@ -67,7 +67,7 @@ def _read_certificates(options: Mapping[str, Any], key: str) -> str:
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=text)
     except (ssl.SSLError, ValueError):
-        raise _error(key, f"{options[key]!r} contains no valid certificate in PEM form") from None
+        raise _tls_option_error(key, f"{options[key]!r} contains no valid certificate in PEM form") from None
     return text
 
 
@@ -76,10 +76,10 @@ def _load_client_certificate(options: Mapping[str, Any], context: ssl.SSLContext
     key = "client_cert" if options["client_key"] is None else "client_key"
     if _PRIVATE_KEY not in (_read_file(options, key) if key == "client_key" else text):
         problem = f"{options[key]!r} contains no private key in PEM form"
-        raise _error(key, problem if key == "client_key" else f"{problem}, and client_key is not set")
+        raise _tls_option_error(key, problem if key == "client_key" else f"{problem}, and client_key is not set")
     try:
         context.load_cert_chain(options["client_cert"], options["client_key"], _reject_passphrase)
-    except _EncryptedKey:
+    except _EncryptedKeyError:
         problem = "is encrypted, and a passphrase is not supported: use an unencrypted key that only its owner can read"
     except OSError as error:
         reason = getattr(error, "reason", None) or error.strerror or "no reason given"
@@ -89,7 +89,7 @@ def _load_client_certificate(options: Mapping[str, Any], context: ssl.SSLContext
             problem = f"cannot be used: {reason.lower().replace('_', ' ')}"
     else:
         return
-    raise _error(key, f"the key in {options[key]!r} {problem}")
+    raise _tls_option_error(key, f"the key in {options[key]!r} {problem}")
 
 
 def _read_file(options: Mapping[str, Any], key: str) -> str:
@@ -98,13 +98,13 @@ def _read_file(options: Mapping[str, Any], key: str) -> str:
         with open(path, "rb") as file:
             content = file.read(_MAX_BYTES + 1)
     except FileNotFoundError:
-        raise _error(key, f"there is no file {path!r}") from None
+        raise _tls_option_error(key, f"there is no file {path!r}") from None
     except (OSError, ValueError) as error:
-        raise _error(key, f"cannot read {path!r}: {getattr(error, 'strerror', None) or error}") from None
+        raise _tls_option_error(key, f"cannot read {path!r}: {getattr(error, 'strerror', None) or error}") from None
     if len(content) > _MAX_BYTES:
-        raise _error(key, f"{path!r} is too large: the limit is {_MAX_BYTES} bytes")
+        raise _tls_option_error(key, f"{path!r} is too large: the limit is {_MAX_BYTES} bytes")
     return content.decode("ascii", "ignore")  # there may be comments in any language between the certificates
 
 
 def _reject_passphrase() -> NoReturn:
-    raise _EncryptedKey
+    raise _EncryptedKeyError

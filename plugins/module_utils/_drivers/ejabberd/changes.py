@@ -37,7 +37,7 @@ from ..common.beam.forms import (
 )
 from ..common.beam.members import BeamMembers, watch_removal
 from ..common.polling import poll_until
-from .view import IS_LOADED, KNOWN, RUNNING, TABLES_WITH_RECORDS
+from .view import IS_LOADED, KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS
 
 _JOIN_TIMEOUT = 120.0
 """Seconds for a joining node to copy the whole database. An empty database takes about one second."""
@@ -50,7 +50,7 @@ _NOT_ALONE = "not_alone"
 _ALONE = "alone"
 _LOCKED = "aborted"
 _ONLY_SELF = list_of(call("erlang", "node"))
-_IS_EMPTY = operation("=:=", tuple_of(KNOWN, TABLES_WITH_RECORDS), tuple_of(_ONLY_SELF, EMPTY))
+_IS_EMPTY = operation("=:=", tuple_of(KNOWN_NODES, TABLES_WITH_RECORDS), tuple_of(_ONLY_SELF, EMPTY))
 _JOIN_IF_EMPTY = if_true(
     operation("andalso", IS_LOADED, _IS_EMPTY),
     call("ejabberd_cluster", "join", variable("Member")),
@@ -66,7 +66,7 @@ It takes a lock without waiting, so that two concurrent runs cannot both delete 
 # The node deletes its database and halts, so it sends no reply. ejabberd_cluster:leave is not used: in 26.07 it deletes
 # the database while Mnesia runs, which fails, so the node would be a member again after a restart.
 _LEAVE = if_true(
-    operation("=/=", RUNNING, _ONLY_SELF),
+    operation("=/=", RUNNING_NODES, _ONLY_SELF),
     block(
         call("application", "stop", atom("mnesia")),
         call("mnesia", "delete_schema", _ONLY_SELF),
@@ -98,7 +98,7 @@ class Joiner:
         problem: Optional[str]
         has_ended = True
         try:
-            problem = await self._join(nodes[action.node], nodes[str(action.observer)])
+            problem = await self._join_node(nodes[action.node], nodes[str(action.observer)])
         except CallTimeout as error:
             has_ended, problem = False, error.reason
         except (UnreachableError, BadRpc) as error:
@@ -106,7 +106,7 @@ class Joiner:
         report_problems({action: problem}, report)
         return has_ended
 
-    async def _join(self, node: Node, member: Node) -> Optional[str]:
+    async def _join_node(self, node: Node, member: Node) -> Optional[str]:
         await self._members.view(member)  # Joining a member that does not run returns ok and does nothing.
         answer = await self._members.call(
             node.name, eval_call(_JOIN_UNDER_LOCK, {"Member": Atom(member.name)}), _JOIN_TIMEOUT
@@ -123,13 +123,13 @@ class Joiner:
         )
 
     async def _both_respond(self, one: Node, other: Node) -> bool:
-        return bool(await self._views(one, other))
+        return bool(await self._views_if_all_respond(one, other))
 
     async def _list_each_other(self, one: Node, other: Node) -> bool:
-        views = await self._views(one, other)
+        views = await self._views_if_all_respond(one, other)
         return bool(views) and other.name in views[0].linked and one.name in views[1].linked
 
-    async def _views(self, *nodes: Node) -> Sequence[View]:
+    async def _views_if_all_respond(self, *nodes: Node) -> Sequence[View]:
         """Return the views of all nodes, or none if any node returns no view."""
         try:
             return [await self._members.view(node) for node in nodes]

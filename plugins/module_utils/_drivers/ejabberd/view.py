@@ -49,9 +49,9 @@ TABLES_WITH_RECORDS = list_filter(
 """The Mnesia tables that have records on the node's disk."""
 # While a table is being loaded, it looks empty.
 IS_LOADED = operation("=:=", call("mnesia", "wait_for_tables", _LOCAL_TABLES, integer(0)), atom("ok"))
-KNOWN = call("ejabberd_cluster", "get_known_nodes")
+KNOWN_NODES = call("ejabberd_cluster", "get_known_nodes")
 """All members, including the node itself and members that are down."""
-RUNNING = call("ejabberd_cluster", "get_nodes")
+RUNNING_NODES = call("ejabberd_cluster", "get_nodes")
 """The node itself and the members that it is connected to."""
 
 _REPLICA_HOLDERS = call("mnesia_lib", "copy_holders", _table_info("cstruct"))
@@ -62,7 +62,7 @@ _UNREADABLE_TABLES = list_filter(
     operation("=/=", _table_info("ram_copies"), _REPLICA_HOLDERS),
 )
 _PARTLY_REPLICATED_TABLES = list_filter(
-    "Table", TABLES_WITH_RECORDS, operation("<", length(_REPLICA_HOLDERS), length(KNOWN))
+    "Table", TABLES_WITH_RECORDS, operation("<", length(_REPLICA_HOLDERS), length(KNOWN_NODES))
 )
 _UNDER_REPLICATED_TABLES = for_each(
     _TABLE, operation("++", _UNREADABLE_TABLES, _PARTLY_REPLICATED_TABLES), tuple_of(_TABLE, _REPLICA_HOLDERS)
@@ -74,8 +74,10 @@ non-empty tables that some member lacks. The number of records on other nodes is
 """
 
 _IS_RUNNING = call("lists", "keymember", atom("ejabberd"), integer(1), call("application", "which_applications"))
-_ANSWER = tuple_of(KNOWN, RUNNING, TABLES_WITH_RECORDS, call("init", "get_status"), _UNDER_REPLICATED_TABLES)
-_VIEW_CALL = eval_call(if_true(operation("andalso", _IS_RUNNING, IS_LOADED), _ANSWER, atom(_NOT_RUNNING)), {})
+_VIEW_FIELDS = tuple_of(
+    KNOWN_NODES, RUNNING_NODES, TABLES_WITH_RECORDS, call("init", "get_status"), _UNDER_REPLICATED_TABLES
+)
+_VIEW_CALL = eval_call(if_true(operation("andalso", _IS_RUNNING, IS_LOADED), _VIEW_FIELDS, atom(_NOT_RUNNING)), {})
 """The call that returns the members and the non-empty tables, or ``not_running`` while ejabberd is starting."""
 
 

@@ -51,15 +51,15 @@ _ALL, _NEW, _NODE, _OLD, _BEFORE, _OTHERS = (
     variable(name) for name in ("All", "New", "Node", "Old", "Before", "Others")
 )
 _SELF = call("erlang", "node")
-_KEY = atom("selfheal_cluster_fence")
-_SAVED = call("persistent_term", "get", _KEY, EMPTY)
+_FENCE_STORAGE_KEY = atom("selfheal_cluster_fence")
+_SAVED_COOKIES = call("persistent_term", "get", _FENCE_STORAGE_KEY, EMPTY)
 _COOKIE = call("erlang", "get_cookie", _NODE)
 # nodes(known) always includes nonode@nohost, the name before distribution started. It cannot have a cookie.
-_KNOWN = operation("++", variable("Members"), call("erlang", "nodes", atom("known")))
-_ALL_PEERS = operation("--", call("lists", "usort", _KNOWN), list_of(atom("nonode@nohost"), _SELF))
+_KNOWN_NODES = operation("++", variable("Members"), call("erlang", "nodes", atom("known")))
+_ALL_PEERS = operation("--", call("lists", "usort", _KNOWN_NODES), list_of(atom("nonode@nohost"), _SELF))
 _RESTORE_COOKIES = block(
-    for_each(tuple_of(_NODE, _OLD), _SAVED, call("erlang", "set_cookie", _NODE, _OLD)),
-    call("persistent_term", "erase", _KEY),
+    for_each(tuple_of(_NODE, _OLD), _SAVED_COOKIES, call("erlang", "set_cookie", _NODE, _OLD)),
+    call("persistent_term", "erase", _FENCE_STORAGE_KEY),
 )
 _PEERS_WITH_OLD_COOKIE = list_filter("Node", _ALL, operation("=/=", _COOKIE, _NEW))
 LEAVE = if_true(
@@ -72,17 +72,17 @@ _CHANGE_COOKIES_AND_LEAVE = block(
     match(
         _BEFORE,
         if_true(
-            operation("=:=", _SAVED, EMPTY),
+            operation("=:=", _SAVED_COOKIES, EMPTY),
             list_of(tuple_of(_SELF, call("erlang", "get_cookie"))),
-            _SAVED,
+            _SAVED_COOKIES,
         ),
     ),
-    call("persistent_term", "put", _KEY, _BEFORE),
+    call("persistent_term", "put", _FENCE_STORAGE_KEY, _BEFORE),
     call("erlang", "set_cookie", _SELF, _NEW),
     # A node uses its own cookie for every other node for which no other cookie was set.
     match(_ALL, _ALL_PEERS),
     match(_OTHERS, for_each(_NODE, _PEERS_WITH_OLD_COOKIE, tuple_of(_NODE, _COOKIE))),
-    call("persistent_term", "put", _KEY, operation("++", _OTHERS, _BEFORE)),
+    call("persistent_term", "put", _FENCE_STORAGE_KEY, operation("++", _OTHERS, _BEFORE)),
     for_each(tuple_of(_NODE, _OLD), _OTHERS, call("erlang", "set_cookie", _NODE, _NEW)),
     match(EMPTY, _PEERS_WITH_OLD_COOKIE),
     LEAVE,

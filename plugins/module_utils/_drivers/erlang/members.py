@@ -23,7 +23,7 @@ from ..common.beam.query import ViewQuery, result_or_raise
 from .fence import FencedOpener
 from .mfa import Mfa
 from .table_probe import parse_table, table_call
-from .view import MemberState, StateQuery, view_of
+from .view import MemberState, StateQuery, view_from_state
 
 _SERVER_TIMEOUT = 2.0
 """Seconds for a member's ``global`` or RabbitMQ to respond. After that the member is read without that server, and
@@ -31,7 +31,7 @@ does not count as unresponsive."""
 
 
 @dataclass
-class Mesh:
+class MeshSettings:
     """The mesh's settings as observed so far. A flag is set if any member has it; see :class:`MemberState`.
 
     ``rejoined``: the nodes that this run made leave and rejoin.
@@ -51,7 +51,7 @@ class ErlangMembers(BeamMembers):
 
     def __init__(self, topology: Topology, list_nodes: Optional[Mfa]) -> None:
         self.fencing = FencedOpener(topology) if topology.policy.fence else None
-        self.mesh = Mesh()
+        self.mesh = MeshSettings()
         query = partial(_MeshQuery, self.mesh, topology.driver_config, list_nodes)
         super().__init__(topology.driver_config, self.fencing or ConnectionOpener(topology), query)
 
@@ -60,7 +60,7 @@ class _MeshQuery(ViewQuery):
     """The query for a member's state and peers. The peers are its links, or the result of a custom ``list_nodes``."""
 
     def __init__(
-        self, mesh: Mesh, config: Mapping[str, Any], list_nodes: Optional[Mfa], desired: frozenset[str]
+        self, mesh: MeshSettings, config: Mapping[str, Any], list_nodes: Optional[Mfa], desired: frozenset[str]
     ) -> None:
         self.desired = desired
         self._mesh = mesh
@@ -80,7 +80,7 @@ class _MeshQuery(ViewQuery):
         if connection.name in self._mesh.rejoined:
             state = state._replace(rejoined=False)
         table = await self._read_table(connection, state)
-        return view_of(connection.name, state, self.desired, connection.own_name, table, busy)
+        return view_from_state(connection.name, state, self.desired, connection.own_name, table, busy)
 
     async def _custom_view(
         self, connection: NodeConnection, list_nodes: Mfa, answer: CallResult, listing: CallResult

@@ -82,7 +82,7 @@ class ErlangPruner:
     ) -> Sequence[Action]:
         """Make one attempt to prune the nodes, and return the actions to retry."""
         leaving = sorted({action.node for action in actions})
-        reasons = await (self._leave_all(leaving, staying) if leave else self._drop(actions))
+        reasons = await (self._make_nodes_leave(leaving, staying) if leave else self._disconnect_on_observers(actions))
         watch_seconds = _FENCE_WATCH_SECONDS if self._members.fencing else WATCH_SECONDS
         removal = await watch_removal(self._members, frozenset(leaving), staying, watch_seconds)
         problems: Problems = {
@@ -96,15 +96,15 @@ class ErlangPruner:
         refused = not leave and all(reasons.get(action.node) for action in pending)
         return pending if removal.answered and not refused else ()
 
-    async def _leave_all(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, Optional[str]]:
+    async def _make_nodes_leave(self, names: Sequence[str], staying: Sequence[Node]) -> Mapping[str, Optional[str]]:
         members = [node.name for node in staying]
         if self._members.fencing:
-            calls = [self._leave_fenced(self._members.fencing, name, members) for name in names]
+            calls = [self._fence_and_leave(self._members.fencing, name, members) for name in names]
         else:
             calls = [self.leave(name) for name in names]
         return dict(zip(names, await asyncio.gather(*calls)))
 
-    async def _leave_fenced(self, fencing: FencedOpener, name: str, members: Sequence[str]) -> Optional[str]:
+    async def _fence_and_leave(self, fencing: FencedOpener, name: str, members: Sequence[str]) -> Optional[str]:
         fence = fencing.fence
         try:
             answer = await self._members.call(name, fence.leave_call(name, members))
@@ -144,22 +144,22 @@ class ErlangPruner:
     async def _is_alone(self, name: str) -> bool:
         return not await self._members.call(name, _NODES)
 
-    async def _drop(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
+    async def _disconnect_on_observers(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         """Make the observers drop the nodes, and return the failures by node. Only the views prove success."""
         found = await asyncio.gather(
-            *(self._drop_on(observer, batch) for observer, batch in group_by_observer(actions))
+            *(self._disconnect_on_observer(observer, batch) for observer, batch in group_by_observer(actions))
         )
         return {name: reason for reasons in found for name, reason in reasons.items() if reason}
 
-    async def _drop_on(self, observer: str, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
+    async def _disconnect_on_observer(self, observer: str, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         names = [action.node for action in actions]
         if self._disconnect:
-            reasons = await asyncio.gather(*(self._call(observer, self._disconnect.call(name)) for name in names))
+            reasons = await asyncio.gather(*(self._try_call(observer, self._disconnect.call(name)) for name in names))
             return dict(zip(names, reasons))
         call = RemoteCall("lists", "foreach", [_DISCONNECT_NODE, [Atom(name) for name in names]])
-        return dict.fromkeys(names, await self._call(observer, call))
+        return dict.fromkeys(names, await self._try_call(observer, call))
 
-    async def _call(self, observer: str, call: RemoteCall) -> Optional[str]:
+    async def _try_call(self, observer: str, call: RemoteCall) -> Optional[str]:
         try:
             await self._members.call(observer, call)
         except UnreachableError as error:

@@ -32,9 +32,9 @@ from ..common.beam.forms import (
 from ..common.beam.table_systems import MNESIA, RABBITMQ
 
 _UNDEFINED = atom("undefined")
-_SHARED = "mnesia"
+_SHARED_MNESIA = "mnesia"
 _UNKNOWN = "unknown"
-_NONE = "false"
+_NO_TABLE = "false"
 
 # A loaded application is enough: it stays loaded when it is stopped.
 _RABBITMQ = call("application", "get_key", atom("rabbit"), atom("vsn"))
@@ -49,23 +49,23 @@ MAY_HAVE_TABLE = operation(
 )
 """A cheap test for RabbitMQ or Mnesia on a member. Once an application has started, its module stays loaded."""
 
-_MONITOR = atom("rabbit_node_monitor")
-_QUERY_MONITOR = call("gen_server", "call", _MONITOR, atom("partitions"), variable("Milliseconds"))
+_RABBIT_NODE_MONITOR = atom("rabbit_node_monitor")
+_QUERY_MONITOR = call("gen_server", "call", _RABBIT_NODE_MONITOR, atom("partitions"), variable("Milliseconds"))
 # RabbitMQ 4.3 and later use only Khepri, and have no function that reports partitions.
-_HAS_PARTITIONS = call("erlang", "function_exported", _MONITOR, atom("partitions"), integer(0))
+_HAS_PARTITIONS = call("erlang", "function_exported", _RABBIT_NODE_MONITOR, atom("partitions"), integer(0))
 _QUERY_MONITOR_IF_RUNNING = if_true(
-    operation("=:=", call("erlang", "whereis", _MONITOR), _UNDEFINED),
+    operation("=:=", call("erlang", "whereis", _RABBIT_NODE_MONITOR), _UNDEFINED),
     EMPTY,
     try_catch(_QUERY_MONITOR, atom(_UNKNOWN)),
 )
 _PARTITIONS = if_true(_HAS_PARTITIONS, _QUERY_MONITOR_IF_RUNNING, EMPTY)
-_COPIES = (
+_SCHEMA_COPIES = (
     call("ets", "lookup", _MNESIA_SETTINGS, tuple_of(atom("schema"), atom(of))) for of in ("disc_copies", "ram_copies")
 )
-_NODES = for_each(tuple_of(variable("_"), variable("Nodes")), operation("++", *_COPIES), variable("Nodes"))
-_OTHERS = operation("--", call("lists", "append", _NODES), list_of(call("erlang", "node")))
-_MNESIA = if_true(operation("=:=", _OTHERS, EMPTY), atom(_NONE), atom(_SHARED))
-_TABLE = if_true(operation("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, atom(_NONE)))
+_NODES = for_each(tuple_of(variable("_"), variable("Nodes")), operation("++", *_SCHEMA_COPIES), variable("Nodes"))
+_OTHER_NODES = operation("--", call("lists", "append", _NODES), list_of(call("erlang", "node")))
+_MNESIA = if_true(operation("=:=", _OTHER_NODES, EMPTY), atom(_NO_TABLE), atom(_SHARED_MNESIA))
+_TABLE = if_true(operation("=/=", _RABBITMQ, _UNDEFINED), _PARTITIONS, try_catch(_MNESIA, atom(_NO_TABLE)))
 
 
 def table_call(timeout: float) -> RemoteCall:
@@ -81,9 +81,9 @@ def parse_table(answer: Any) -> Optional[TableReport]:
 
     :raises UnreachableError: the answer is malformed.
     """
-    if answer == _NONE:
+    if answer == _NO_TABLE:
         return None
-    if answer == _SHARED:
+    if answer == _SHARED_MNESIA:
         return TableReport(MNESIA)
     return TableReport(
         RABBITMQ, None if answer == _UNKNOWN else parse_node_names(answer, "rabbit_node_monitor:partitions()")

@@ -33,8 +33,8 @@ from .table_probe import MAY_HAVE_TABLE
 _LONG_AGO = 10**9
 
 _NOW = call("erlang", "monotonic_time", atom("second"))
-_MARK = atom("selfheal_cluster_rejoined")
-MARK_REJOIN = call("persistent_term", "put", _MARK, _NOW)
+_REJOIN_MARK_KEY = atom("selfheal_cluster_rejoined")
+MARK_REJOIN = call("persistent_term", "put", _REJOIN_MARK_KEY, _NOW)
 """Erlang code with which a member records that it is about to leave and rejoin. A restart discards the mark."""
 
 _DESIRED, _VISIBLE, _MISSING = (variable(name) for name in ("Desired", "Visible", "Missing"))
@@ -52,7 +52,7 @@ _STATE = (
     call("application", "get_env", atom("kernel"), atom("prevent_overlapping_partitions")),
     call("application", "get_env", atom("kernel"), atom("connect_all")),
     call("application", "get_env", atom("kernel"), atom("dist_auto_connect")),
-    operation("-", _NOW, call("persistent_term", "get", _MARK, operation("-", _NOW, integer(_LONG_AGO)))),
+    operation("-", _NOW, call("persistent_term", "get", _REJOIN_MARK_KEY, operation("-", _NOW, integer(_LONG_AGO)))),
 )
 _SYNCED = call("gen_server", "call", atom("global_name_server"), atom("get_synced"), variable("Milliseconds"))
 
@@ -72,10 +72,10 @@ class StateQuery:
         self.desired = frozenset(desired)
         self._milliseconds = int(global_timeout * 1000)
         self._has_table = atom("false") if mesh_only else MAY_HAVE_TABLE
-        self.with_global = self._call(operation("--", _VISIBLE, _SYNCED))
-        self.without_global = self._call(_VISIBLE)
+        self.with_global = self._build_call(operation("--", _VISIBLE, _SYNCED))
+        self.without_global = self._build_call(_VISIBLE)
 
-    def _call(self, unsynced: Form) -> RemoteCall:
+    def _build_call(self, unsynced: Form) -> RemoteCall:
         expression = block(*_COMPARE, tuple_of(*_STATE, self._has_table, unsynced))
         names = [Atom(name) for name in sorted(self.desired)]
         return eval_call(expression, {"Desired": names, "Milliseconds": self._milliseconds})
@@ -132,7 +132,7 @@ class MemberState(NamedTuple):
     may_have_table: bool
 
 
-def view_of(
+def view_from_state(
     observer: str, state: MemberState, desired: frozenset[str], own_name: str, table: Optional[TableReport], busy: bool
 ) -> View:
     """Build a member's view from its state.

@@ -29,8 +29,8 @@ _REMOVAL_TIMEOUT = 5.0
 _WATCH_SECONDS = 1.0
 """Seconds to keep watching the views after a removal, in case the node comes back."""
 _MAY_BE_DESIRED = "it may be a desired node that discovery lists under a different name"
-_ALIVE = "nothing was done: the node is alive again"
-_UNRESPONSIVE = "nothing was done: {} stopped responding"
+_NODE_ALIVE_MESSAGE = "nothing was done: the node is alive again"
+_UNRESPONSIVE_MESSAGE = "nothing was done: {} stopped responding"
 
 
 class ExecConnector:
@@ -106,9 +106,9 @@ class ExecPruner:
         observers = self._members.observed - gone
         views = await self._members.views(gone.union(observers, (node.name for node in desired)))
         unresponsive = sorted(observers.difference(views))
-        reason = _UNRESPONSIVE.format(unresponsive[0]) if unresponsive else None
+        reason = _UNRESPONSIVE_MESSAGE.format(unresponsive[0]) if unresponsive else None
         alive = gone.intersection(views).union(*(view.linked for view in views.values()))
-        blockers = {action: _ALIVE if action.node in alive else reason for action in actions}
+        blockers = {action: _NODE_ALIVE_MESSAGE if action.node in alive else reason for action in actions}
         return {action: blocker for action, blocker in blockers.items() if blocker}
 
     async def _prune(self, actions: Sequence[Action], desired: Sequence[Node], report: OutcomeCallback) -> None:

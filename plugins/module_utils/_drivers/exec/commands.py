@@ -23,7 +23,7 @@ _SAFE_VALUE = re.compile(r"[A-Za-z0-9_:/\[][A-Za-z0-9_.:%@/\[\]-]*")
 A value never looks like an option. It is a single word even to a shell, since ssh passes its arguments to one.
 """
 
-Word = Tuple[Tuple[str, Optional[str]], ...]
+TemplateWord = Tuple[Tuple[str, Optional[str]], ...]
 """One argument of a command, as pairs of literal text and the placeholder that follows it, if any."""
 
 
@@ -33,7 +33,7 @@ class Template:
 
     option: str
     program: str
-    words: tuple[Word, ...]
+    words: tuple[TemplateWord, ...]
 
     @property
     def label(self) -> str:
@@ -83,7 +83,7 @@ def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Se
     return Template(option, program, words)
 
 
-def _parse_word(option: str, word: Any, placeholders: Sequence[str]) -> Word:
+def _parse_word(option: str, word: Any, placeholders: Sequence[str]) -> TemplateWord:
     if isinstance(word, dict) and len(word) == 1:
         ((key, mapped),) = word.items()
         if mapped is None:

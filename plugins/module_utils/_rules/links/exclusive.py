@@ -24,13 +24,13 @@ class ExclusiveRules(TransitiveRules):
         """Return None: an unsynchronised link counts as missing, and the member that lacks it rejoins."""
         return None
 
-    def _island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
+    def _build_island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
         missing = missing_links(views, part)
         rejoining = vertex_cover(missing)
         sound = tuple(name for name in part if name not in rejoining)
         return MeshIsland(part, sound, sorted(missing), rejoining)
 
-    def _inside_and_between(
+    def _connect_within_and_across_islands(
         self, found: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
         yield from merge_islands(found, hub)
@@ -45,7 +45,7 @@ class ExclusiveRules(TransitiveRules):
                     )
                     yield Action(CONNECT, node, Reason.REJOIN, hub, detail=detail, rejoin=True)
 
-    def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
+    def _connect_partly_listed(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
         if lacking:
             yield refuse_connect(
                 node,

@@ -20,10 +20,10 @@ from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Reason
 from ..base import Obstacle, Rules, last_replica_obstacle, refuse_connect
 
-Part = Sequence[str]
+IslandNodes = Sequence[str]
 
 _PARTITION_ADVICE = ". Stop all members except the one whose data you want to keep, then start them again"
-_UNREACHABLE = "the node is unreachable, so it cannot join. This clears when it responds"
+_UNREACHABLE_MESSAGE = "the node is unreachable, so it cannot join. This clears when it responds"
 
 
 @dataclass(frozen=True)
@@ -49,17 +49,17 @@ class JoinsAloneRules(Rules):
 
     def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if the member holds the last replica of some data. A member list is never half updated."""
-        return self._data_loss(name, frozenset(), observation)
+        return self._data_loss_obstacle(name, frozenset(), observation)
 
     def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
         """Yield the calls that remove a member, or a refusal if all holders of some of its data would be removed."""
-        obstacle = self._data_loss(name, going, observation)
+        obstacle = self._data_loss_obstacle(name, going, observation)
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
             yield from super().removals(name, going, observation, detail)
 
-    def _data_loss(self, name: str, going: frozenset[str], observation: Observation) -> Optional[Obstacle]:
+    def _data_loss_obstacle(self, name: str, going: frozenset[str], observation: Observation) -> Optional[Obstacle]:
         """Return an obstacle if removing this member together with ``going`` would lose data."""
         rare = frozenset().union(*(view.partly_replicated for view in observation.views.values()))
         staying = observation.alive - going - {name}
@@ -115,13 +115,13 @@ class _JoinPlanner:
                         f"no node joins while {self._disagreement}. Resolve the partition first",
                     )
 
-    def _is_empty_node(self, part: Part) -> bool:
+    def _is_empty_node(self, part: IslandNodes) -> bool:
         return len(part) == 1 and not self._views[part[0]].peers and not self._views[part[0]].holds
 
     def _may_join(self, node: str) -> bool:
         return node in self._wanted and node in self._views
 
-    def _main_island(self) -> Optional[Part]:
+    def _main_island(self) -> Optional[IslandNodes]:
         """Return the island that nodes join: the single largest cluster, or the first node if all nodes are empty."""
         if not self._clusters:
             first = next(filter(self._may_join, self._empty_nodes), None)
@@ -129,7 +129,7 @@ class _JoinPlanner:
         sizes = [len(part) for part in self._clusters]
         return self._clusters[0] if sizes.count(sizes[0]) == 1 else None
 
-    def _refuse_missing_links(self, main: Part) -> Iterator[Action]:
+    def _refuse_missing_links(self, main: IslandNodes) -> Iterator[Action]:
         missing = missing_links(self._views, [node for node in main if self._may_join(node)])
         for node in vertex_cover(missing):
             yield refuse_connect(
@@ -139,9 +139,9 @@ class _JoinPlanner:
                 "their member lists agree",
             )
 
-    def _join_empty_nodes(self, main: Part) -> Iterator[Action]:
+    def _join_empty_nodes(self, main: IslandNodes) -> Iterator[Action]:
         hub = next(filter(self._may_join, main), None)
-        obstacle = self._obstacle(main, hub)
+        obstacle = self._join_obstacle(main, hub)
         for node in self._empty_nodes:
             if node not in main and self._may_join(node):
                 if obstacle:
@@ -149,7 +149,7 @@ class _JoinPlanner:
                 else:
                     yield Action(CONNECT, node, Reason.MISSING, hub, detail=f"{hub} does not list it as running")
 
-    def _obstacle(self, main: Part, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
+    def _join_obstacle(self, main: IslandNodes, hub: Optional[str]) -> Optional[tuple[Reason, str]]:
         """Return the reason and message if no node may join the island now."""
         if not hub:
             return (
@@ -201,14 +201,16 @@ class _JoinPlanner:
             "them in the source, or merge them by hand",
         )
 
-    def _refuse_unreachable(self, main: Optional[Part]) -> Iterator[Action]:
+    def _refuse_unreachable(self, main: Optional[IslandNodes]) -> Iterator[Action]:
         """Refuse unreachable nodes, which cannot be made to join. A node that is still a member returns by itself."""
         for node in sorted(self._wanted - self._views.keys()):
             lacking = [name for name in main or () if name in self._views and node not in self._views[name].peers]
             if lacking:
-                yield refuse_connect(node, Reason.NO_ANSWER, f"{lacking[0]} does not list the node, and {_UNREACHABLE}")
+                yield refuse_connect(
+                    node, Reason.NO_ANSWER, f"{lacking[0]} does not list the node, and {_UNREACHABLE_MESSAGE}"
+                )
             elif not main:
-                yield refuse_connect(node, Reason.NO_ANSWER, _UNREACHABLE)
+                yield refuse_connect(node, Reason.NO_ANSWER, _UNREACHABLE_MESSAGE)
 
 
 def _first_names(names: frozenset[str]) -> str:

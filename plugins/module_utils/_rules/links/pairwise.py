@@ -17,7 +17,7 @@ from ..base import Rules, refuse_connect
 
 NO_MEMBER_REACHABLE = "no reachable member is available to connect the node. This clears when a member responds"
 
-_NODE = Action._fields.index("node")
+_NODE_FIELD_INDEX = Action._fields.index("node")
 
 
 class PairwiseRules(Rules):
@@ -33,7 +33,7 @@ class PairwiseRules(Rules):
             observers = [name for name in answering if node not in observation.views[name].linked]
             yield from connect_unreachable(node, observers, observation)
 
-    def _completed(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
+    def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the views unchanged, because these members do not complete the mesh by themselves."""
         return views
 
@@ -49,7 +49,7 @@ def connect_pairs(answering: Sequence[str], views: Mapping[str, View]) -> Iterat
             # places apart, otherwise the later node. Each node thus initiates about half of its links.
             callees = [*answering[(row + 1) % 2 : row : 2], *answering[row + 2 :: 2]]
             others = [peer for peer in lacking.difference(callees) if name in views[peer].linked]
-            yield from _missing_all([peer for peer in callees if peer in lacking] + sorted(others), name, view)
+            yield from _connect_actions([peer for peer in callees if peer in lacking] + sorted(others), name, view)
 
 
 def connect_unreachable(node: str, observers: Sequence[str], observation: Observation) -> Iterator[Action]:
@@ -62,18 +62,18 @@ def connect_unreachable(node: str, observers: Sequence[str], observation: Observ
         yield refuse_connect(node, Reason.NO_ANSWER, why.reason)
         return
     for observer in observers:
-        yield _missing(node, observer, observation.views[observer])
+        yield _connect_action(node, observer, observation.views[observer])
 
 
-def _missing(node: str, observer: str, view: View) -> Action:
+def _connect_action(node: str, observer: str, view: View) -> Action:
     detail = f"{observer} reports it unreachable" if node in view.down else f"{observer} does not list it"
     return Action(CONNECT, node, Reason.MISSING, observer, detail=detail)
 
 
-def _missing_all(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
-    """Build the actions of :func:`_missing` for many nodes. Half a million take well under a second."""
+def _connect_actions(nodes: Sequence[str], observer: str, view: View) -> Iterable[Action]:
+    """Build the actions of :func:`_connect_action` for many nodes. Half a million take well under a second."""
     if view.down:
-        return [_missing(node, observer, view) for node in nodes]
-    template = _missing("", observer, view)
-    columns = [repeat(value) if index != _NODE else nodes for index, value in enumerate(template)]
+        return [_connect_action(node, observer, view) for node in nodes]
+    template = _connect_action("", observer, view)
+    columns = [repeat(value) if index != _NODE_FIELD_INDEX else nodes for index, value in enumerate(template)]
     return map(partial(tuple.__new__, Action), zip(*columns))

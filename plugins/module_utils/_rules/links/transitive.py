@@ -27,7 +27,7 @@ class TransitiveRules(Rules):
         found = self._islands(mesh, views, staying - hidden)
         hub = found[0].sound[0] if found else None
         yield from self._refused_as_unsteady(wanted, observation)
-        yield from self._inside_and_between(found, hub, views)
+        yield from self._connect_within_and_across_islands(found, hub, views)
         if hidden:
             single_links = connect_pairs(answering, views)
             yield from (action for action in single_links if action.node in hidden or action.observer in hidden)
@@ -38,13 +38,13 @@ class TransitiveRules(Rules):
         """Return the islands of the wanted nodes that responded, those with the most ``sound`` nodes first."""
         wanted = frozenset(mesh)
         parts = (tuple(name for name in part if name in wanted) for part in islands(views, staying))
-        found = [self._island(part, views) for part in parts if part]
+        found = [self._build_island(part, views) for part in parts if part]
         return sorted(found, key=lambda island: (-len(island.sound), island.sound))
 
-    def _island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
+    def _build_island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
         return MeshIsland(part, sound=part)
 
-    def _inside_and_between(
+    def _connect_within_and_across_islands(
         self, found: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
         for island in found:
@@ -56,13 +56,13 @@ class TransitiveRules(Rules):
     ) -> Iterator[Action]:
         lacking = [name for name in answering if node not in observation.views[name].linked]
         if len(lacking) < len(answering):
-            yield from self._listed_by_some(node, lacking, observation)
+            yield from self._connect_partly_listed(node, lacking, observation)
             return
         yield from connect_unreachable(node, [hub] if hub else [], observation)
         if not hub:
             yield refuse_connect(node, Reason.NO_ANSWER, NO_MEMBER_REACHABLE)
 
-    def _listed_by_some(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
+    def _connect_partly_listed(self, node: str, lacking: Sequence[str], observation: Observation) -> Iterator[Action]:
         yield from connect_unreachable(node, lacking, observation)
 
 

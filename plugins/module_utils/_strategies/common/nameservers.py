@@ -33,7 +33,7 @@ _UDP_PAYLOAD = 1232
 """The largest UDP payload that is not fragmented on any common network path (DNS flag day 2020)."""
 _EDNS_REFUSALS = ("FORMERR", "SERVFAIL", "NOTIMP", "REFUSED", "BADVERS")
 """The rcodes with which servers and middleboxes reject EDNS. Others drop the query or send an invalid response."""
-_UNRELATED = "the response does not match the query"
+_UNRELATED_RESPONSE = "the response does not match the query"
 
 
 class NameserverError(Exception):
@@ -58,7 +58,7 @@ def require_dnspython() -> None:
     del ChainTooLong
 
 
-def nameservers_of(config: Mapping[str, Any], attempt: int) -> list[Nameserver]:
+def choose_nameservers(config: Mapping[str, Any], attempt: int) -> list[Nameserver]:
     """Return the configured nameservers, or those in resolv.conf. Each attempt starts with the next server.
 
     :raises OptionError: an entry is not ``ip``, ``ip:port`` or ``[ipv6]:port``.
@@ -139,19 +139,21 @@ def exchange(server: Nameserver, name: Name, rdtype: str, deadline: float, tcp: 
     started = time.monotonic()
     if not tcp:
         try:
-            response, query = _with_edns_fallback(_udp, server, queries, deadline)
+            response, query = _with_edns_fallback(_query_over_udp, server, queries, deadline)
         except OSError as error:
-            raise NameserverError(f"UDP: {_reason(error, started)}: check config.nameservers and its port") from error
+            raise NameserverError(
+                f"UDP: {_describe_os_error(error, started)}: check config.nameservers and its port"
+            ) from error
         if not response.flags & dns.flags.TC:
             return response
         if query is queries[-1]:
             queries = [query]
     context = "TCP" if tcp else "the UDP answer is truncated, and TCP failed"
     try:
-        response, _query = _with_edns_fallback(_tcp, server, queries, deadline)
+        response, _query = _with_edns_fallback(_query_over_tcp, server, queries, deadline)
     except OSError as error:
         raise NameserverError(
-            f"{context}: {_reason(error, started)}: open TCP port {server.port} on the nameserver"
+            f"{context}: {_describe_os_error(error, started)}: open TCP port {server.port} on the nameserver"
         ) from error
     except NameserverError as error:
         raise NameserverError(f"{context}: {error}") from error
@@ -179,7 +181,7 @@ def _with_edns_fallback(
     return response, query
 
 
-def _udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
+def _query_over_udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
     """Send the query over UDP until a valid response arrives. Other packets are skipped: any host can send them.
 
     Both such a packet and a timeout may mean that the server rejects EDNS. A timeout is more often a lost datagram, so
@@ -198,7 +200,7 @@ def _udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tup
             resend_at = min(time.monotonic() + interval, deadline)
             while (timeout := resend_at - time.monotonic()) > 0:
                 try:
-                    return _receive(sock, queries, timeout)
+                    return _receive_datagram(sock, queries, timeout)
                 except socket.timeout:
                     break
                 except NameserverError as error:
@@ -209,7 +211,7 @@ def _udp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tup
     raise NameserverError(f"no valid answer: {skipped}") if skipped else socket.timeout()
 
 
-def _receive(sock: socket.socket, queries: Sequence[Message], timeout: float) -> tuple[Message, Message]:
+def _receive_datagram(sock: socket.socket, queries: Sequence[Message], timeout: float) -> tuple[Message, Message]:
     """Receive one datagram, and return it with the query that it answers."""
     import dns.message
     import dns.query
@@ -224,10 +226,10 @@ def _receive(sock: socket.socket, queries: Sequence[Message], timeout: float) ->
     for query in queries:
         if query.is_response(response):
             return response, query
-    raise NameserverError(_UNRELATED)
+    raise NameserverError(_UNRELATED_RESPONSE)
 
 
-def _tcp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
+def _query_over_tcp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tuple[Message, Message]:
     """Send the first query, and the next if the server closes the connection or its response is unreadable."""
     import dns.query
 
@@ -239,7 +241,7 @@ def _tcp(server: Nameserver, queries: Sequence[Message], deadline: float) -> tup
     except (NameserverError, ConnectionResetError, BrokenPipeError):
         if not fallback:
             raise
-    return _tcp(server, fallback, deadline)
+    return _query_over_tcp(server, fallback, deadline)
 
 
 @contextlib.contextmanager
@@ -257,12 +259,12 @@ def _translated_errors() -> Iterator[None]:
     except EOFError:
         raise NameserverError("the server closed the TCP connection before its answer was complete") from None
     except dns.query.BadResponse:
-        raise NameserverError(_UNRELATED) from None
+        raise NameserverError(_UNRELATED_RESPONSE) from None
     except Exception as error:  # any parser error means that the message is malformed
         raise NameserverError(f"the response is not a DNS message ({type(error).__name__})") from error
 
 
-def _reason(error: OSError, started: float) -> str:
+def _describe_os_error(error: OSError, started: float) -> str:
     if isinstance(error, socket.timeout):
         return f"no answer in {time.monotonic() - started:.1f} s"
     return error.strerror or str(error)

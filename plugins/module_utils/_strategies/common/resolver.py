@@ -22,7 +22,7 @@ from ..._io.threads import start_daemon_thread
 from ..._model.errors import OptionError
 from ..._model.nodes import Discovery, Node, SourceAnswer
 from ..._model.options import Option, port, seconds
-from .nameservers import Nameserver, NameserverError, exchange, nameservers_of, require_dnspython
+from .nameservers import Nameserver, NameserverError, choose_nameservers, exchange, require_dnspython
 
 if TYPE_CHECKING:
     from dns.message import Message
@@ -90,7 +90,7 @@ class NoSuchName(NameserverError):
     """The nameserver answered that the name does not exist."""
 
 
-class Failure(NamedTuple):
+class NameserverFailure(NamedTuple):
     """A nameserver that returned no usable answer, and its error."""
 
     server: Nameserver
@@ -132,7 +132,9 @@ class QueryResult:
             return Discovery.failed(reasons)
         found = Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
         ttls = (answer.ttl for answer in self.answers.values() if answer.ttl is not None)
-        return replace(found, ttl=min(ttls, default=None), answers=self._answered(), notes=self._notes())
+        return replace(
+            found, ttl=min(ttls, default=None), answers=self._cacheable_answers(), notes=self._answer_warnings()
+        )
 
     def query_optional(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
         """Send an extra query to the nameserver that answered the record type ``answered``.
@@ -148,7 +150,7 @@ class QueryResult:
             return ()
         return received.answer.records
 
-    def _answered(self) -> tuple[SourceAnswer, ...]:
+    def _cacheable_answers(self) -> tuple[SourceAnswer, ...]:
         """List the answers that a DNS cache may repeat, with their TTLs.
 
         An empty answer is included only if all answers are empty: caches remember for hours that a name with A records
@@ -169,7 +171,7 @@ class QueryResult:
             if found.answer.records or not holds_records
         )
 
-    def _notes(self) -> tuple[str, ...]:
+    def _answer_warnings(self) -> tuple[str, ...]:
         return tuple(
             f"DNS query {self.name} {rdtype}: {len(answer.records)} records are close to a server's limit. By default,"
             f" BIND keeps serving the old zone when a name has more than {_BIND_RECORD_LIMIT} records of one type, and"
@@ -196,7 +198,7 @@ def query_records(
         name = dns.name.from_text(query)
     except (dns.exception.DNSException, UnicodeError) as error:
         raise OptionError(option, f"{query!r} is not a domain name: {error}") from error
-    servers = nameservers_of(config, attempt)
+    servers = choose_nameservers(config, attempt)
     deadline = time.monotonic() + config["timeout"]
     types = list(dict.fromkeys(types))
     futures = [
@@ -208,7 +210,8 @@ def query_records(
     return QueryResult(
         {rdtype: found.answer for rdtype, found in received.items()},
         tuple(
-            f"DNS query {text} {rdtype}: {'; '.join(_describe(rdtype, failure, received) for failure in result)}"
+            f"DNS query {text} {rdtype}: "
+            f"{'; '.join(_describe_failure(rdtype, failure, received) for failure in result)}"
             for rdtype, result in zip(types, results)
             if not isinstance(result, ReceivedAnswer)
         ),
@@ -218,7 +221,7 @@ def query_records(
     )
 
 
-def _describe(rdtype: str, failure: Failure, received: Mapping[str, ReceivedAnswer]) -> str:
+def _describe_failure(rdtype: str, failure: NameserverFailure, received: Mapping[str, ReceivedAnswer]) -> str:
     """Describe a nameserver's failure, with advice if it returned NXDOMAIN for only one type (violating RFC 8020)."""
     other = next((one for one, found in received.items() if found.answer.records), None)
     if not isinstance(failure.error, NoSuchName) or other is None:
@@ -232,7 +235,7 @@ def _describe(rdtype: str, failure: Failure, received: Mapping[str, ReceivedAnsw
 
 def _query_servers(
     servers: Sequence[Nameserver], name: Name, rdtype: str, deadline: float, tcp: bool
-) -> Union[ReceivedAnswer, Sequence[Failure]]:
+) -> Union[ReceivedAnswer, Sequence[NameserverFailure]]:
     """Try the nameservers in order, each with an equal share of the time; return the first answer or all failures."""
     failures = []
     for index, server in enumerate(servers):
@@ -241,7 +244,7 @@ def _query_servers(
         try:
             return _follow_aliases(server, name, rdtype, now + share, tcp)
         except NameserverError as error:
-            failures.append(Failure(server, error))
+            failures.append(NameserverFailure(server, error))
     return failures
 
 
@@ -251,7 +254,7 @@ def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float
     ttls = []
     for _alias in range(_MAX_ALIASES):
         response = _query_fresh(server, name, rdtype, deadline, tcp)
-        found = interpret(response)
+        found = interpret_response(response)
         ttls.append(found.ttl or 0)
         if isinstance(found, RecordsAnswer):
             return ReceivedAnswer(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_authoritative(response))
@@ -278,7 +281,7 @@ def _is_stale(response: Message) -> bool:
     return any(int.from_bytes(error[:2], "big") in _STALE_CODES for error in errors)
 
 
-def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
+def interpret_response(response: Message) -> Union[RecordsAnswer, Alias]:
     """Return the answer in a response, or the alias to follow if the response ends at a CNAME.
 
     :raises NameserverError: the response is an error, a referral or a CNAME loop.
@@ -292,8 +295,8 @@ def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
         raise kind(f"{rcode}: {_RCODE_ADVICE.get(rcode, 'the server rejected the query')}")
     name, rdtype = response.question[0].name, dns.rdatatype.to_text(response.question[0].rdtype)
     ttls: list[int] = []
-    while not (rrsets := _select(response.answer, rdtype, name)):
-        aliases = _select(response.answer, "CNAME", name)
+    while not (rrsets := _select_rrsets(response.answer, rdtype, name)):
+        aliases = _select_rrsets(response.answer, "CNAME", name)
         if not aliases:
             break
         if len(ttls) == _MAX_ALIASES:
@@ -309,11 +312,11 @@ def interpret(response: Message) -> Union[RecordsAnswer, Alias]:
     if _is_referral(response):
         raise NameserverError("the response is only a referral; set config.nameservers to a recursive nameserver")
     # RFC 2308 section 5; without an SOA record, the default of other resolvers.
-    ttl = min((min(soa.ttl, soa[0].minimum) for soa in _select(response.authority, "SOA")), default=300)
+    ttl = min((min(soa.ttl, soa[0].minimum) for soa in _select_rrsets(response.authority, "SOA")), default=300)
     return RecordsAnswer((), ttl=ttl, cache_ttl=ttl)
 
 
-def _select(section: Sequence[RRset], rdtype: str, owner: Optional[Name] = None) -> list[RRset]:
+def _select_rrsets(section: Sequence[RRset], rdtype: str, owner: Optional[Name] = None) -> list[RRset]:
     """Return the RRsets of class IN that have this type and, if given, this owner name."""
     import dns.rdataclass
     import dns.rdatatype
@@ -333,9 +336,9 @@ def _is_referral(response: Message) -> bool:
     """Return True if an empty response is a referral rather than proof that there are no records."""
     import dns.flags
 
-    if response.flags & dns.flags.AA or _select(response.authority, "SOA"):
+    if response.flags & dns.flags.AA or _select_rrsets(response.authority, "SOA"):
         return False
-    return not response.flags & dns.flags.RA or bool(_select(response.authority, "NS"))
+    return not response.flags & dns.flags.RA or bool(_select_rrsets(response.authority, "NS"))
 
 
 def _is_authoritative(response: Message) -> bool:
@@ -349,7 +352,7 @@ def _additional_addresses(response: Message) -> dict[str, list[str]]:
     """Return the distinct addresses in the additional section, by owner. A server may repeat them for each record."""
     addresses: dict[str, list[str]] = {}
     for rdtype in ("A", "AAAA"):
-        rrsets = _select(response.additional, rdtype)
+        rrsets = _select_rrsets(response.additional, rdtype)
         for owner, address in sorted({(rrset.name.to_text().lower(), rr.address) for rrset in rrsets for rr in rrset}):
             addresses.setdefault(owner, []).append(address)
     return addresses

@@ -14,7 +14,7 @@ from typing import Optional
 
 from ..._model.errors import DiscoveryError
 from ..._model.nodes import Discovery, Node
-from .packet import PacketParser, UnreadableError
+from .packet import PacketParser, UnreadablePacketError
 
 MAX_PACKETS_PER_SECOND = 1000
 """The rate limit per source address and port. A libcluster node sends a packet every 2.5 seconds on average."""
@@ -73,12 +73,12 @@ class HeartbeatCollector:
         :param now: seconds, on any clock.
         """
         if self._exceeds_rate_limit((address, port), now):
-            self._ignore(_RATE_LIMITED, address)
+            self._ignore_packet(_RATE_LIMITED, address)
             return
         try:
             name = self._node_of(packet)
-        except UnreadableError as error:
-            self._ignore(error.reason, address)
+        except UnreadablePacketError as error:
+            self._ignore_packet(error.reason, address)
             return
         self._add_name(name, address)
 
@@ -128,15 +128,15 @@ class HeartbeatCollector:
         senders = self._senders_by_name.get(name)
         if senders is None:
             if self._names_by_sender.get(sender, 0) >= MAX_NAMES_PER_SENDER:
-                self._ignore(_TOO_MANY_NAMES_FROM_SENDER, sender)
+                self._ignore_packet(_TOO_MANY_NAMES_FROM_SENDER, sender)
                 return
             if len(self._senders_by_name) >= MAX_NAMES:
-                self._ignore(_TOO_MANY_NAMES, sender)
+                self._ignore_packet(_TOO_MANY_NAMES, sender)
                 return
             self._names_by_sender[sender] = self._names_by_sender.get(sender, 0) + 1
             senders = self._senders_by_name[name] = set()
         if len(senders) < _MAX_SENDERS_PER_NAME:
             senders.add(sender)
 
-    def _ignore(self, reason: str, sender: str) -> None:
+    def _ignore_packet(self, reason: str, sender: str) -> None:
         self._ignored.setdefault(reason, _IgnoredPackets()).add(sender)

@@ -20,7 +20,7 @@ from typing import Any, Mapping, Optional
 
 from ..._model.errors import DiscoveryError, OptionError
 
-_ANY = "0.0.0.0"  # noqa: S104 - libcluster's value for the default interface
+_ANY_ADDRESS = "0.0.0.0"  # noqa: S104 - libcluster's value for the default interface
 # From <linux/in.h> and <asm-generic/socket.h>; Python does not define these constants.
 _IP_MULTICAST_ALL = 49
 _SO_MEMINFO = 55
@@ -49,14 +49,16 @@ class Channel:
         return f"multicast group {self.address}, port {self.port}, {interface}"
 
 
-def channel_of(config: Mapping[str, Any]) -> Channel:
+def parse_channel(config: Mapping[str, Any]) -> Channel:
     """Validate the gossip options and return the address, port and interface to listen on.
 
     :raises OptionError: an address is not IPv4 or of the wrong kind, or options contradict each other.
     """
-    address = _ipv4(config, "multicast_addr")
+    address = _parse_ipv4_option(config, "multicast_addr")
     interfaces = {
-        option: _ipv4(config, option) for option in ("multicast_if", "if_addr") if config[option] not in (None, _ANY)
+        option: _parse_ipv4_option(config, option)
+        for option in ("multicast_if", "if_addr")
+        if config[option] not in (None, _ANY_ADDRESS)
     }
     if config["broadcast_only"]:
         _check_broadcast(address, interfaces)
@@ -89,7 +91,7 @@ def open_socket(channel: Channel) -> socket.socket:
         _receive_joined_groups_only(sock)
         _bind(sock, channel)
         if channel.is_group:
-            _join(sock, channel)
+            _join_multicast_group(sock, channel)
     except BaseException:
         sock.close()
         raise
@@ -107,7 +109,7 @@ def dropped_packets(sock: socket.socket) -> int:
     return int(_MEMINFO.unpack(info)[_MEMINFO_DROPS]) if len(info) == _MEMINFO.size else 0
 
 
-def _ipv4(config: Mapping[str, Any], option: str) -> str:
+def _parse_ipv4_option(config: Mapping[str, Any], option: str) -> str:
     try:
         return str(ipaddress.IPv4Address(config[option]))
     except ValueError:
@@ -195,8 +197,8 @@ def _is_broadcast(channel: Channel) -> bool:
     return False
 
 
-def _join(sock: socket.socket, channel: Channel) -> None:
-    group, interface = (socket.inet_aton(address) for address in (channel.address, channel.interface or _ANY))
+def _join_multicast_group(sock: socket.socket, channel: Channel) -> None:
+    group, interface = (socket.inet_aton(address) for address in (channel.address, channel.interface or _ANY_ADDRESS))
     try:
         sock.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, group + interface)
     except OSError as error:

@@ -35,11 +35,11 @@ NOT_A_HEARTBEAT = "not heartbeats; check config.port and config.multicast_addr, 
 _HEARTBEAT_PREFIX = b"heartbeat::"
 _UNNAMED_NODE = "nonode@nohost"
 _MAX_TERMS = 32
-_BLOCK = 16
-_MIN_ENCRYPTED_BYTES = 3 * _BLOCK
+_AES_BLOCK_BYTES = 16
+_MIN_ENCRYPTED_BYTES = 3 * _AES_BLOCK_BYTES
 
 
-class UnreadableError(Exception):
+class UnreadablePacketError(Exception):
     """A gossip packet contains no usable node name. ``reason`` is one of this module's message constants."""
 
     def __init__(self, reason: str) -> None:
@@ -58,7 +58,7 @@ def packet_parser(secret: Optional[str]) -> PacketParser:
     :raises MissingLibraryError: there is a secret, and cryptography is missing.
     """
     if secret is None:
-        return node_of_plain
+        return parse_plain_heartbeat
     try:
         keys = [hashlib.sha256(text.encode()).digest() for text in secret_variants(secret)]
     except UnicodeEncodeError:
@@ -69,48 +69,48 @@ def packet_parser(secret: Optional[str]) -> PacketParser:
         plains = (cipher(iv, encrypted) for cipher in ciphers)
         return next((plain for plain in plains if plain and plain.startswith(_HEARTBEAT_PREFIX)), None)
 
-    return lambda packet: node_of_encrypted(packet, decrypt)
+    return lambda packet: parse_encrypted_heartbeat(packet, decrypt)
 
 
-def node_of_plain(packet: bytes) -> str:
+def parse_plain_heartbeat(packet: bytes) -> str:
     """Return the node name in an unencrypted heartbeat; raise UnreadableError for any other packet."""
     if packet.startswith(_HEARTBEAT_PREFIX) and len(packet) <= MAX_BYTES:
-        return _node_of(packet)
-    raise UnreadableError(ENCRYPTED if _may_be_encrypted(packet) else NOT_A_HEARTBEAT)
+        return _parse_node_name(packet)
+    raise UnreadablePacketError(ENCRYPTED if _may_be_encrypted(packet) else NOT_A_HEARTBEAT)
 
 
-def node_of_encrypted(packet: bytes, decrypt: Decrypt) -> str:
+def parse_encrypted_heartbeat(packet: bytes, decrypt: Decrypt) -> str:
     """Return the node name in an encrypted heartbeat; raise UnreadableError for any other packet."""
     if packet.startswith(_HEARTBEAT_PREFIX):
-        raise UnreadableError(UNENCRYPTED)
+        raise UnreadablePacketError(UNENCRYPTED)
     if not _may_be_encrypted(packet):
-        raise UnreadableError(NOT_A_HEARTBEAT)
-    plain = decrypt(packet[:_BLOCK], packet[_BLOCK:])
+        raise UnreadablePacketError(NOT_A_HEARTBEAT)
+    plain = decrypt(packet[:_AES_BLOCK_BYTES], packet[_AES_BLOCK_BYTES:])
     # With a wrong key the padding still looks right in one of 256 packets.
     if plain is None or not plain.startswith(_HEARTBEAT_PREFIX):
-        raise UnreadableError(WRONG_SECRET)
-    return _node_of(plain)
+        raise UnreadablePacketError(WRONG_SECRET)
+    return _parse_node_name(plain)
 
 
 def _may_be_encrypted(packet: bytes) -> bool:
-    return _MIN_ENCRYPTED_BYTES <= len(packet) <= MAX_BYTES and len(packet) % _BLOCK == 0
+    return _MIN_ENCRYPTED_BYTES <= len(packet) <= MAX_BYTES and len(packet) % _AES_BLOCK_BYTES == 0
 
 
-def _node_of(plain: bytes) -> str:
+def _parse_node_name(plain: bytes) -> str:
     try:
         term = decode(plain[len(_HEARTBEAT_PREFIX) :], _MAX_TERMS)
     except TermError:
-        raise UnreadableError(INVALID_NAME) from None
+        raise UnreadablePacketError(INVALID_NAME) from None
     name = term.get("node") if isinstance(term, dict) else None
     if name == _UNNAMED_NODE:
-        raise UnreadableError(UNNAMED_SENDER)
+        raise UnreadablePacketError(UNNAMED_SENDER)
     # The name must be an atom. An Erlang binary is decoded as bytes.
     if not isinstance(name, Atom):
-        raise UnreadableError(INVALID_NAME)
+        raise UnreadablePacketError(INVALID_NAME)
     try:
         return check_node_name("", str(name))
     except OptionError:
-        raise UnreadableError(INVALID_NAME) from None
+        raise UnreadablePacketError(INVALID_NAME) from None
 
 
 def _aes_256_cbc(key: bytes) -> Decrypt:
@@ -119,7 +119,7 @@ def _aes_256_cbc(key: bytes) -> Decrypt:
         from cryptography.hazmat.primitives.padding import PKCS7
     except ImportError as error:
         raise MissingLibraryError("cryptography", traceback.format_exc()) from error
-    algorithm, padding = algorithms.AES(key), PKCS7(8 * _BLOCK)
+    algorithm, padding = algorithms.AES(key), PKCS7(8 * _AES_BLOCK_BYTES)
 
     def decrypt(iv: bytes, encrypted: bytes) -> Optional[bytes]:
         """Decrypt and unpad the data; return None if the padding is invalid."""

@@ -17,7 +17,7 @@ from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
 from ..._model.options import Option, StrategyOptions, port, seconds
 from .collector import HeartbeatCollector
-from .listener import channel_of, dropped_packets, open_socket
+from .listener import dropped_packets, open_socket, parse_channel
 from .packet import MAX_BYTES, packet_parser
 
 
@@ -50,7 +50,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: there is a secret, and cryptography is missing.
     :raises DiscoveryError: the socket failed, or no heartbeat was received.
     """
-    channel = channel_of(config)
+    channel = parse_channel(config)
     collector = HeartbeatCollector(packet_parser(config["secret"]))
     with open_socket(channel) as sock:
         try:

@@ -15,7 +15,7 @@ from typing import Iterable, NamedTuple, Optional, Sequence
 
 from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
 
-_RANK = {READY: 0, NOT_READY: 1, TERMINATING: 2}
+_STATE_RANK = {READY: 0, NOT_READY: 1, TERMINATING: 2}
 FQDN_SLICE_PROBLEM = "an EndpointSlice has host names (addressType FQDN) instead of IP addresses"
 SEVERAL_ADDRESSES = "one pod is listed at several addresses of one family"
 SEVERAL_BASENAMES = "one pod is listed with several basenames (config.node_basename_label)"
@@ -125,7 +125,7 @@ def _merge_instance(endpoints: Sequence[Endpoint], merged: PageContent) -> Seque
     is unknown, so all are kept and the discovery is partial.
     """
     if len({endpoint.node.name.partition("@")[0] for endpoint in endpoints if "@" in endpoint.node.name}) > 1:
-        merged.problem(SEVERAL_BASENAMES, min(map(_place, endpoints)))
+        merged.problem(SEVERAL_BASENAMES, min(map(_endpoint_location, endpoints)))
     endpoints = [endpoint for endpoint in endpoints if not endpoint.is_ipv6] or endpoints
     if len(endpoints) == 1:
         return endpoints
@@ -134,14 +134,14 @@ def _merge_instance(endpoints: Sequence[Endpoint], merged: PageContent) -> Seque
         by_address.setdefault(endpoint.node.address, []).append(endpoint)
     kept = [_merge_address(same) for same in by_address.values()]
     if len(kept) > 1:
-        merged.problem(SEVERAL_ADDRESSES, min(map(_place, kept)))
+        merged.problem(SEVERAL_ADDRESSES, min(map(_endpoint_location, kept)))
     return kept
 
 
 def _merge_address(endpoints: Sequence[Endpoint]) -> Endpoint:
     # The name is chosen before the state, so that a pod keeps its name when it becomes ready.
     name = min(endpoint.node.name for endpoint in endpoints)
-    best = _best([endpoint for endpoint in endpoints if endpoint.node.name == name])
+    best = _preferred_endpoint([endpoint for endpoint in endpoints if endpoint.node.name == name])
     # Each Service of a pod has its own ports.
     ports = {(endpoint.node.port, endpoint.node.port_is_hint) for endpoint in endpoints if endpoint.node.port}
     port, is_hint = ports.pop() if len(ports) == 1 else (None, False)
@@ -154,7 +154,7 @@ def _merge_name(endpoints: Sequence[Endpoint], merged: PageContent) -> Endpoint:
     This order lets an address pass from an old pod to a new pod. Several instances in the same state are reported as a
     problem, because all but one of them would be omitted.
     """
-    winner = _best(endpoints)
+    winner = _preferred_endpoint(endpoints)
     state = winner.node.state
     count = _count_instances([endpoint for endpoint in endpoints if endpoint.node.state == state])
     if count > 1 and state != TERMINATING:
@@ -175,17 +175,23 @@ def _count_instances(endpoints: Sequence[Endpoint]) -> int:
     return len(targets) + max(ipv6, len(others) - ipv6)
 
 
-def _best(endpoints: Sequence[Endpoint]) -> Endpoint:
+def _preferred_endpoint(endpoints: Sequence[Endpoint]) -> Endpoint:
     """Return the preferred endpoint among those with the same node name, independent of their order."""
-    orders = [_order(endpoint) for endpoint in endpoints]
+    orders = [_preference_key(endpoint) for endpoint in endpoints]
     least = min(orders)
     best = [endpoint for endpoint, order in zip(endpoints, orders) if order == least]
     return best[0] if len(best) == 1 else min(best, key=lambda endpoint: repr(sorted(endpoint.node.attributes.items())))
 
 
-def _order(endpoint: Endpoint) -> tuple[int, bool, str, str, str]:
+def _preference_key(endpoint: Endpoint) -> tuple[int, bool, str, str, str]:
     node = endpoint.node
-    return _RANK[node.state], endpoint.is_ipv6, node.name, node.address or "", str(node.attributes["service_name"])
+    return (
+        _STATE_RANK[node.state],
+        endpoint.is_ipv6,
+        node.name,
+        node.address or "",
+        str(node.attributes["service_name"]),
+    )
 
 
 def _report_nameless(page_contents: Sequence[PageContent], listed: Sequence[Endpoint], merged: PageContent) -> None:
@@ -213,7 +219,7 @@ def _report_fqdn_slices(page_contents: Sequence[PageContent], merged: PageConten
                 merged.problem(FQDN_SLICE_PROBLEM, one.where)
 
 
-def _place(endpoint: Endpoint) -> str:
+def _endpoint_location(endpoint: Endpoint) -> str:
     node = endpoint.node
     return f"{node.attributes['namespace']}/{node.attributes['pod_name'] or node.address}"[:200]
 

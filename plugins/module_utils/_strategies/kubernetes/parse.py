@@ -25,7 +25,7 @@ SERVICE_LABEL = "kubernetes.io/service-name"
 ZONE_LABEL = "topology.kubernetes.io/zone"
 _NO_TARGET: Mapping[str, Any] = {}
 GONE_PHASES = ("Failed", "Succeeded")
-MALFORMED = (AttributeError, IndexError, KeyError, TypeError)
+MALFORMED_OBJECT_ERRORS = (AttributeError, IndexError, KeyError, TypeError)
 
 
 class NamingError(Exception):
@@ -120,7 +120,7 @@ def parse(lookup: str, items: Iterable[Any], naming: Naming) -> PageContent:
         page_content.objects += 1
         try:
             read(item, naming, page_content)
-        except MALFORMED:
+        except MALFORMED_OBJECT_ERRORS:
             page_content.problem("an object is malformed", describe_object(item))
     return page_content
 
@@ -171,7 +171,7 @@ def _read_pod(pod: Any, naming: Naming, page_content: PageContent) -> None:
 def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
     try:
         return [port for container in spec.get("containers") or () for port in container.get("ports") or ()]
-    except MALFORMED:
+    except MALFORMED_OBJECT_ERRORS:
         return []
 
 
@@ -214,7 +214,7 @@ def _read_slice(slice_: Any, naming: Naming, page_content: PageContent) -> None:
             }
             # The API specifies that only the first address is used.
             _add_address(page_content, naming, endpoint["addresses"][0], attributes, target, port)
-        except MALFORMED:
+        except MALFORMED_OBJECT_ERRORS:
             page_content.problem("an endpoint is malformed", describe_object(slice_))
 
 
@@ -228,7 +228,7 @@ def _read_endpoints(endpoints: Any, naming: Naming, page_content: PageContent) -
         for subset in subsets:
             try:
                 addresses = _list_in(subset, key)
-            except MALFORMED:
+            except MALFORMED_OBJECT_ERRORS:
                 page_content.problem("a subset is malformed", describe_object(endpoints))
                 continue
             port = naming.port_in(subset.get("ports"))
@@ -249,7 +249,7 @@ def _read_endpoints(endpoints: Any, naming: Naming, page_content: PageContent) -
                         "terminating": False,
                     }
                     _add_address(page_content, naming, address["ip"], attributes, target, port)
-                except MALFORMED:
+                except MALFORMED_OBJECT_ERRORS:
                     page_content.problem("an address is malformed", describe_object(endpoints))
 
 

@@ -18,7 +18,7 @@ from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
 from ..._model.addresses import canonical
 from ..._model.errors import ClusterError, DiscoveryError
 from ..._model.nodes import Discovery
-from .parse import GONE_PHASES, MALFORMED, Naming, NamingError, describe_object, is_ready
+from .parse import GONE_PHASES, MALFORMED_OBJECT_ERRORS, Naming, NamingError, describe_object, is_ready
 
 _FORBIDDEN = 403
 _MAX_SUGGESTIONS = 3
@@ -49,7 +49,7 @@ class ApiReader(NamedTuple):
         :raises DiscoveryError: the request failed, or a Service is malformed.
         """
         field = f"metadata.name={name}" if name else None
-        return self._list("services", namespace, None, field, lambda items: map(_service, items), pages)
+        return self._list_objects("services", namespace, None, field, lambda items: map(_parse_service, items), pages)
 
     def pods(
         self, namespace: str, labels: str, take: Callable[[list[Any]], Iterable[T]], pages: Optional[int] = None
@@ -59,9 +59,9 @@ class ApiReader(NamedTuple):
         :param take: reduces the pods of one page to the data to keep.
         :raises DiscoveryError: the request failed.
         """
-        return self._list("pods", namespace, labels, None, take, pages)
+        return self._list_objects("pods", namespace, labels, None, take, pages)
 
-    def _list(
+    def _list_objects(
         self,
         what: str,
         namespace: str,
@@ -114,29 +114,29 @@ def _running_names(naming: Naming, service: Service, pods: Iterable[Any]) -> Ite
     for pod in pods:
         try:
             metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
-            addresses = _addresses(status)
+            addresses = _pod_addresses(status)
             waits = not naming.needs_ip and not addresses and status.get("phase") not in GONE_PHASES
             runs = status.get("phase") == "Running" and is_ready(status)
             if metadata.get("deletionTimestamp") or not (runs or waits):
                 continue
             # A pod's host name resolves only under the Service that is its subdomain.
             hostname = spec.get("hostname") if spec.get("subdomain") in (None, service.name) else None
-            address = next((one for one in addresses if _family(one) in service.families), "")
+            address = next((one for one in addresses if _ip_family(one) in service.families), "")
             namespace = metadata["namespace"]
-        except MALFORMED:
+        except MALFORMED_OBJECT_ERRORS:
             raise DiscoveryError(f"the API server returned a malformed pod: {describe_object(pod)}") from None
         if address or waits:
             with contextlib.suppress(NamingError):
                 yield naming.name(address, namespace, hostname, service.name)
 
 
-def _addresses(status: Mapping[str, Any]) -> list[str]:
+def _pod_addresses(status: Mapping[str, Any]) -> list[str]:
     """Return the pod's IP addresses, IPv4 first, which is the preference used for slices."""
     given = [one["ip"] for one in status.get("podIPs") or ()] or [status.get("podIP")]
-    return sorted(filter(None, map(canonical, given)), key=_family)
+    return sorted(filter(None, map(canonical, given)), key=_ip_family)
 
 
-def _family(address: str) -> str:
+def _ip_family(address: str) -> str:
     return _FAMILIES[":" in address]
 
 
@@ -148,7 +148,7 @@ def service_suggestion(reader: ApiReader, namespace: str, selector: str) -> str:
     try:
         labels = reader.pods(namespace, selector, lambda pods: [pod["metadata"].get("labels") or {} for pod in pods], 1)
         services = reader.services(namespace, pages=1)
-    except (ClusterError, *MALFORMED):
+    except (ClusterError, *MALFORMED_OBJECT_ERRORS):
         return ""
     names = sorted(
         service.name
@@ -163,7 +163,7 @@ def service_suggestion(reader: ApiReader, namespace: str, selector: str) -> str:
     return f"; pods with these labels belong to Service {shown}, which you can set as config.service_name"
 
 
-def _service(item: Any) -> Service:
+def _parse_service(item: Any) -> Service:
     try:
         metadata, spec = item["metadata"], item.get("spec") or {}
         service = Service(
@@ -175,6 +175,6 @@ def _service(item: Any) -> Service:
         texts: Iterator[Any] = iter((service.name, *service.selector.keys(), *service.selector.values()))
         if all(isinstance(text, str) for text in texts) and isinstance(service.families, (list, tuple)):
             return service
-    except MALFORMED:
+    except MALFORMED_OBJECT_ERRORS:
         pass
     raise DiscoveryError("the API server returned a malformed Service")

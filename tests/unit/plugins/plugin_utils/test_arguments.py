@@ -16,14 +16,14 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors imp
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of, short_secrets
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import can_stand_in_for, result_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import can_stand_in_for, run_command
 
 SECRET = "True"
 """The secret looks like the boolean True, which must not be masked."""
 
 
 def result(work: Any) -> dict[str, Any]:
-    return result_of(Command({}, work), Request({"topology": "chat"}, False, {SECRET}))
+    return run_command(Command({}, work), Request({"topology": "chat"}, False, {SECRET}))
 
 
 def test_secrets_are_masked_in_text_but_not_in_other_values() -> None:

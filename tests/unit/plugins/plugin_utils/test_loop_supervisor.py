@@ -17,11 +17,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing
 from ansible_collections.selfheal.cluster.plugins.modules.membership import COMMAND
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import loop_supervisor
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import result_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import run_command
 
 
 def result_of_loop(command, request, is_interrupted):
-    return loop_supervisor.supervise_loop(lambda again: result_of(command, again), request, is_interrupted)
+    return loop_supervisor.supervise_loop(lambda again: run_command(command, again), request, is_interrupted)
 
 
 class _Clock:

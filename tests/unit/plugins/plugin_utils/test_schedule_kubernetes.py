@@ -12,10 +12,10 @@ import yaml
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._inventory.source_options import PluginError
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._schedule.kubernetes_objects import (
     check_roles,
-    checksum_of,
-    cron_of,
-    roles_of,
-    topologies_of,
+    content_checksum,
+    cron_expression,
+    parse_topologies,
+    required_rbac_rules,
 )
 
 from tests.harness.docs.code_blocks import guide
@@ -33,11 +33,11 @@ def kubernetes(config: Any = None, **more: Any) -> dict[str, Any]:
 
 def roles(*topologies: dict[str, Any], loops: bool = False, watch: bool | str = "auto") -> dict[str, Any]:
     named = {f"t{index}": topology for index, topology in enumerate(topologies)}
-    return roles_of({"app.cluster.yml": named}, "ops", loops, watch)
+    return required_rbac_rules({"app.cluster.yml": named}, "ops", loops, watch)
 
 
 def read(text: str) -> dict[str, Any]:
-    return topologies_of({"app.cluster.yml": text})["app.cluster.yml"]
+    return parse_topologies({"app.cluster.yml": text})["app.cluster.yml"]
 
 
 def documented(name: str) -> list[dict[str, Any]]:
@@ -181,37 +181,37 @@ def test_valid_explicit_rbac_rules_are_used_unchanged() -> None:
     ],
 )
 def test_interval_is_converted_to_a_cron_expression(seconds: float, expected: str) -> None:
-    assert cron_of(seconds) == expected
+    assert cron_expression(seconds) == expected
 
 
 def test_cronjob_and_cron_backends_support_the_same_intervals() -> None:
     """The backend cron has its own table of intervals, in minutes, in the role's variables."""
     variables = yaml.safe_load((ROOT / "roles" / "schedule" / "vars" / "main.yml").read_text())
-    assert variables["__schedule_cron_times"] == {minutes: cron_of(minutes * 60) for minutes in known_minutes()}
+    assert variables["__schedule_cron_times"] == {minutes: cron_expression(minutes * 60) for minutes in known_minutes()}
 
 
 def known_minutes() -> Iterator[int]:
     for minutes in range(1, 2 * 24 * 60 + 1):
         with contextlib.suppress(PluginError):
-            cron_of(minutes * 60)
+            cron_expression(minutes * 60)
             yield minutes
 
 
 @pytest.mark.parametrize("seconds", [0.5, 5, 59, 61, 90, 420, 2700, 5400, 18000, 172800])
 def test_interval_that_cron_cannot_express_suggests_a_loop(seconds: float) -> None:
     with pytest.raises(PluginError, match=rf"schedule_interval: {seconds:g} s: .*schedule_loop"):
-        cron_of(seconds)
+        cron_expression(seconds)
 
 
 def test_checksum_depends_on_files_secrets_and_salt() -> None:
     files, secrets = {"a": "1"}, {"b": "2"}
-    first = checksum_of(files, secrets, "ops/selfheal")
-    assert first == checksum_of({"a": "1"}, {"b": "2"}, "ops/selfheal")
+    first = content_checksum(files, secrets, "ops/selfheal")
+    assert first == content_checksum({"a": "1"}, {"b": "2"}, "ops/selfheal")
     others = [
-        checksum_of({"a": "2"}, secrets, "ops/selfheal"),
-        checksum_of(files, {"b": "3"}, "ops/selfheal"),
-        checksum_of(files, {"c": "2"}, "ops/selfheal"),
-        checksum_of(files, secrets, "ops/other"),
+        content_checksum({"a": "2"}, secrets, "ops/selfheal"),
+        content_checksum(files, {"b": "3"}, "ops/selfheal"),
+        content_checksum(files, {"c": "2"}, "ops/selfheal"),
+        content_checksum(files, secrets, "ops/other"),
     ]
     assert len({first, *others}) == 5
 

@@ -12,7 +12,9 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleActionFail
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution import task_file_steps as _steps
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_options import step_for
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_file_options import (
+    next_step_from_options,
+)
 
 Views = dict[str, set[str]]
 
@@ -53,7 +55,7 @@ class Cluster:
         """Perform all steps, and return the final one."""
         while True:
             learned = self.steps[-1].get("learned", []) if self.log else []
-            step = step_for(self.log, learned=json.loads(json.dumps(learned)), **self.options)
+            step = next_step_from_options(self.log, learned=json.loads(json.dumps(learned)), **self.options)
             self.steps.append(step)
             if step["step"] in ("end", "fail"):
                 return step
@@ -279,10 +281,10 @@ def test_invalid_views_fail_the_run_without_changes(listed: dict[str, Any], expe
 def test_options_are_checked_at_the_first_step(options: dict[str, Any], expected: str) -> None:
     given = {"strategy": "static", "config": {"nodes": []}, "topology": "web", **options}
     with pytest.raises(AnsibleActionFail, match="topology 'web'") as error:
-        step_for([], **given)
+        next_step_from_options([], **given)
     assert expected in str(error.value)
 
 
 def test_log_that_does_not_match_the_run_is_an_error() -> None:
     with pytest.raises(AnsibleActionFail, match="entry 0 of the log is 'list' but 'discover'"):
-        step_for([{"step": "list"}], "static", {"nodes": []})
+        next_step_from_options([{"step": "list"}], "static", {"nodes": []})

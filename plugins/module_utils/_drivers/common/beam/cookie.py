@@ -29,27 +29,27 @@ def load_cookie(driver_config: Mapping[str, Any]) -> str:
             raise OptionError("driver_config.cookie", "an Erlang cookie cannot have characters outside Latin-1")
         return str(given)
     if path:
-        found = _read(os.path.expanduser(path))
+        found = _read_cookie_file(os.path.expanduser(path))
         if found is None:
             raise OptionError("driver_config.cookie_file", f"there is no file {path!r}")
         return found
-    for default in _default_files():
-        found = _read(default)
+    for default in _default_cookie_files():
+        found = _read_cookie_file(default)
         if found is not None:
             return found
     raise OptionError(
         "driver_config.cookie",
-        f"no cookie: set cookie or cookie_file, or make {_default_files()[0]!r} readable for this user",
+        f"no cookie: set cookie or cookie_file, or make {_default_cookie_files()[0]!r} readable for this user",
     )
 
 
-def _default_files() -> list[str]:
+def _default_cookie_files() -> list[str]:
     home = os.path.expanduser("~")
     config = os.environ.get("XDG_CONFIG_HOME") or os.path.join(home, ".config")
     return [os.path.join(home, ".erlang.cookie"), os.path.join(config, "erlang", ".erlang.cookie")]
 
 
-def _read(path: str) -> Optional[str]:
+def _read_cookie_file(path: str) -> Optional[str]:
     option = "driver_config.cookie_file"
     try:
         with open(path, "rb") as file:

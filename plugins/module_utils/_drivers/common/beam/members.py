@@ -16,7 +16,7 @@ from ...._model.nodes import Node
 from ...._model.observation import Observation, Unreachable, View
 from ...base import NOT_QUERIED, max_undesired_queries
 from ..polling import poll_until_stable
-from .opener import ConnectionOpener, phases_of
+from .opener import ConnectionOpener, connection_phases
 from .query import ViewQuery
 
 _SLOT_TIMEOUT = 0.25
@@ -40,7 +40,7 @@ class BeamMembers:
         opener: ConnectionOpener,
         query_for: Callable[[frozenset[str]], ViewQuery],
     ) -> None:
-        self.phases = phases_of(config)
+        self.phases = connection_phases(config)
         self._timeout: float = config["timeout"]
         self._parallel: int = config["parallel"]
         self._opener = opener
@@ -169,7 +169,7 @@ class BeamMembers:
             connection = self._connections[node.name]
             answers = await connection.call_all(query.calls, self._timeout)
         else:
-            connection = self._connections[node.name] = await self._open(node, query.calls, slots)
+            connection = self._connections[node.name] = await self._open_connection(node, query.calls, slots)
             answers = await connection.first_answers(self._timeout)
         return await query.view(connection, answers)
 
@@ -179,7 +179,9 @@ class BeamMembers:
             return node
         return self._desired.get(node.name) or node._replace(port=self._common_port, port_is_hint=True)
 
-    async def _open(self, node: Node, calls: Sequence[RemoteCall], slots: asyncio.Semaphore) -> NodeConnection:
+    async def _open_connection(
+        self, node: Node, calls: Sequence[RemoteCall], slots: asyncio.Semaphore
+    ) -> NodeConnection:
         await slots.acquire()
 
         def release() -> None:

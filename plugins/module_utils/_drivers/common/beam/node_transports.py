@@ -14,7 +14,7 @@ from ...._erldist.connection import NodeConnection
 from ...._erldist.errors import EpmdUnreachable, NodeUnreachable
 from ...._io.net import Address
 from ...._io.threads import to_thread
-from ...._kubernetes.pods import Pod, find_pod_by_ip, is_pod_name, pod_clue_of
+from ...._kubernetes.pods import Pod, find_pod_by_ip, is_pod_name, pod_hints_from_node_name
 from ...._kubernetes.port_forward import CREDENTIALS_TIMED_OUT, ApiServer, PortForward, require_websockets
 from ...._model.errors import DiscoveryError, OptionError, PortForwardError, UnreachableError
 from ...._model.nodes import ADDRESSES, Node
@@ -42,9 +42,9 @@ class Transport:
         """
         by_host: dict[str, list[Node]] = {}
         for node in nodes:
-            by_host.setdefault(node.address or _host(node), []).append(node)
+            by_host.setdefault(node.address or _host_of_node(node), []).append(node)
         shared = [host for host, on_host in by_host.items() if len(on_host) > 1]
-        found = await asyncio.gather(*(_ports(host, epmd_port) for host in shared))
+        found = await asyncio.gather(*(_query_epmd_ports(host, epmd_port) for host in shared))
         self._ports = {
             node.name: ports[_short_name(node)]
             for host, ports in zip(shared, found)
@@ -72,7 +72,7 @@ class Transport:
         """Release the transport's resources after all connections are closed."""
 
 
-async def _ports(host: str, epmd_port: int) -> dict[str, int]:
+async def _query_epmd_ports(host: str, epmd_port: int) -> dict[str, int]:
     try:
         return dict(await epmd.names(host, epmd_port, _LOOKUP_TIMEOUT))
     except UnreachableError:
@@ -91,7 +91,7 @@ def _short_name(node: Node) -> str:
     return node.name.partition("@")[0]
 
 
-def _host(node: Node) -> str:
+def _host_of_node(node: Node) -> str:
     return node.name.partition("@")[2]
 
 
@@ -119,7 +119,7 @@ class PortForwardTransport(Transport):
             raise PortForwardError(f"{node.name}: {error.reason}", is_down=error.is_down) from None
 
         async def dial(_address: Address, port: int, address_deadline: float) -> socket.socket:
-            forward = await self._forward(server, pod, port, address_deadline)
+            forward = await self._open_port_forward(server, pod, port, address_deadline)
             opened.append(forward)
             return forward.socket
 
@@ -161,7 +161,7 @@ class PortForwardTransport(Transport):
             raise PortForwardError(problem.reason)
         return server.result()
 
-    async def _forward(self, server: ApiServer, pod: Pod, port: int, deadline: float) -> PortForward:
+    async def _open_port_forward(self, server: ApiServer, pod: Pod, port: int, deadline: float) -> PortForward:
         forward = await PortForward.open(server, pod, port, deadline)
         self._forwards.add(forward)
         forward.task.add_done_callback(lambda _task: self._forwards.discard(forward))
@@ -177,7 +177,7 @@ class PortForwardTransport(Transport):
 
     async def _pod_of_undesired(self, name: str, server: ApiServer, deadline: float) -> Pod:
         """Find the pod of an undesired member from its name, which is untrusted: members can list any name."""
-        trace = pod_clue_of(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
+        trace = pod_hints_from_node_name(name.partition("@")[2], self._config["mode"], self._config["cluster_domain"])
         namespaces = trace.within(server.connection.namespaces(self._config)) if trace else []
         if not trace or not namespaces:
             raise PortForwardError("discovery does not list it, and its name does not contain the address of a pod")

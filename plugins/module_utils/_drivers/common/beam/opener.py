@@ -69,31 +69,31 @@ class ConnectionOpener:
         *others, last = self._cookies
         for cookie in others:
             with contextlib.suppress(CookieRejected):
-                return await self._open_with(cookie, node, calls)
+                return await self._open_with_cookie(cookie, node, calls)
         try:
-            return await self._open_with(last, node, calls)
+            return await self._open_with_cookie(last, node, calls)
         except CookieRejected:
             if self._config["cookie"] and may_be_altered_by_yaml(last):
                 raise CookieRejected(_QUOTE_COOKIE_HINT) from None
             raise
 
-    async def _open_with(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
+    async def _open_with_cookie(self, cookie: str, node: Node, calls: Sequence[RemoteCall]) -> NodeConnection:
         """Connect to a node on its configured port, else through epmd, else on the port that discovery reports."""
         try:
-            return await self._open_at(self._config["port"] or node.known_port, cookie, node, calls)
+            return await self._open_at_port(self._config["port"] or node.known_port, cookie, node, calls)
         except EpmdUnreachable as no_epmd:
             # After a timeout of epmd, a second attempt would cost a second timeout.
             if not node.port or not no_epmd.is_down:
                 raise
             try:
-                return await self._open_at(node.port, cookie, node, calls)
+                return await self._open_at_port(node.port, cookie, node, calls)
             except CookieRejected:
                 raise
             except UnreachableError:
                 # The port may serve another protocol, so its failure proves nothing about the node.
                 raise no_epmd from None
 
-    async def _open_at(
+    async def _open_at_port(
         self, port: Optional[int], cookie: str, node: Node, calls: Sequence[RemoteCall]
     ) -> NodeConnection:
         return await self.transport.open(
@@ -108,7 +108,7 @@ class ConnectionOpener:
         )
 
 
-def phases_of(config: Mapping[str, Any]) -> Sequence[Phase]:
+def connection_phases(config: Mapping[str, Any]) -> Sequence[Phase]:
     """Return the phases of reading a member with this driver config."""
     forward = (_FORWARD_PHASE,) if config["transport"] == PORT_FORWARD else ()
     return (*forward, *(() if config["port"] else (_EPMD_PHASE,)), *_NODE_PHASES)

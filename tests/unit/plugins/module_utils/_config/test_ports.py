@@ -14,7 +14,10 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Topology
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of, listing_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import (
+    discovery_from_result,
+    discovery_to_result,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns_srv, rancher, registry
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import RecordsAnswer, Srv
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge
@@ -30,7 +33,7 @@ def topology(nodes: Any, driver: str = "etcd", **options: Any) -> Topology:
 
 def listed(nodes: Any, driver: str = "etcd") -> tuple[Node, ...]:
     found = registry.discover(topology(nodes, driver).source)
-    assert discovery_of(listing_of(found)) == found
+    assert discovery_from_result(discovery_to_result(found)) == found
     return found.nodes
 
 

@@ -14,11 +14,13 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import credential_plugin
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import credentials_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.credential_plugin import (
+    get_plugin_credentials,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import load_kubeconfig
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
-    MalformedError,
-    source_of,
+    MalformedKubeconfigError,
+    parse_kubeconfig_paths,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
@@ -41,7 +43,7 @@ def run_plugin(directory: Path, script: str, cluster: dict[str, Any] | None = No
     plugin.write_text(f"#!/bin/sh\n{script}\n")
     plugin.chmod(0o700)
     settings = {"apiVersion": VERSION, "command": "plugin", **more}
-    return credentials_of("user 'u'", settings, cluster or CLUSTER)
+    return get_plugin_credentials("user 'u'", settings, cluster or CLUSTER)
 
 
 def failure_message(directory: Path, script: str, **more: Any) -> str:
@@ -230,8 +232,8 @@ def test_plugin_and_its_children_are_killed_on_timeout(directory: Path, monkeypa
     ],
 )
 def test_malformed_exec_settings_are_rejected(settings: Any, problem: str) -> None:
-    with pytest.raises(MalformedError) as raised:
-        credentials_of("user 'u'", settings, {**CLUSTER, "certificate-authority": "/gone"})
+    with pytest.raises(MalformedKubeconfigError) as raised:
+        get_plugin_credentials("user 'u'", settings, {**CLUSTER, "certificate-authority": "/gone"})
     assert problem in str(raised.value)
 
 
@@ -281,6 +283,6 @@ def test_plugin_does_not_run_for_a_user_with_a_client_certificate(directory: Pat
         "users": [{"name": "u", "user": {"client-certificate": "crt", "client-key": "key", "exec": plugin}}],
     }
     (directory / "config").write_text(json.dumps(kubeconfig))
-    loaded = load_kubeconfig(source_of("config", must_exist=True), None, None)
+    loaded = load_kubeconfig(parse_kubeconfig_paths("config", must_exist=True), None, None)
     assert loaded.configuration.cert_file == str(directory / "crt")
     assert not (directory / "ran").exists()

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import ApiConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.diagnostics import (
     http_error_advice,
-    path_advice,
+    not_found_advice,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.token_configuration import TokenConfiguration
 
@@ -89,5 +89,5 @@ def test_other_errors_get_no_generic_advice() -> None:
 
 
 def test_advice_for_404_mentions_the_path_of_the_host() -> None:
-    assert "config.host needs a path" in path_advice(connection())
-    assert "'/api', the path in config.host" in path_advice(connection("https://127.0.0.1/api"))
+    assert "config.host needs a path" in not_found_advice(connection())
+    assert "'/api', the path in config.host" in not_found_advice(connection("https://127.0.0.1/api"))

@@ -8,12 +8,14 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import impersonation
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import MalformedError
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig import impersonation_headers
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
+    MalformedKubeconfigError,
+)
 
 
 def test_user_without_impersonation_gets_no_headers() -> None:
-    assert impersonation({"token": "x"}, "user 'u'") == ()
+    assert impersonation_headers({"token": "x"}, "user 'u'") == ()
 
 
 def test_each_impersonation_value_gets_its_own_header() -> None:
@@ -23,7 +25,7 @@ def test_each_impersonation_value_gets_its_own_header() -> None:
         "as-groups": ["g1", "g 2, and 3"],
         "as-user-extra": {"Scope s": ["a", "b"], "acme.com/project": ["x"], "50%": ["y"]},
     }
-    assert impersonation(user, "user 'u'") == (
+    assert impersonation_headers(user, "user 'u'") == (
         ("Impersonate-User", "Jane"),
         ("Impersonate-Uid", "7"),
         ("Impersonate-Group", "g1"),
@@ -53,6 +55,6 @@ def test_each_impersonation_value_gets_its_own_header() -> None:
     ],
 )
 def test_invalid_impersonation_settings_are_rejected(user: dict[str, Any], problem: str) -> None:
-    with pytest.raises(MalformedError, match="^(user|'as|an 'as)") as raised:
-        impersonation(user, "user 'u'")
+    with pytest.raises(MalformedKubeconfigError, match="^(user|'as|an 'as)") as raised:
+        impersonation_headers(user, "user 'u'")
     assert problem in str(raised.value)

@@ -12,11 +12,11 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import target_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import api_server_key
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.kubeconfig_files import (
     KubeContext,
+    parse_kubeconfig_paths,
     select_context,
-    source_of,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
@@ -58,7 +58,7 @@ def second(tmp_path: Path) -> Path:
 
 
 def chosen(*paths: Path | str, context: str | None = None, must_exist: bool = False) -> KubeContext:
-    return select_context(source_of(os.pathsep.join(map(str, paths)), must_exist), context)
+    return select_context(parse_kubeconfig_paths(os.pathsep.join(map(str, paths)), must_exist), context)
 
 
 def option_error(*paths: Path | str, **more: Any) -> str:
@@ -185,7 +185,7 @@ def test_the_target_follows_the_environment_and_holds_no_token(
 ) -> None:
     nothing_given: defaultdict[str, Any] = defaultdict(lambda: None)
     monkeypatch.setenv("KUBECONFIG", str(first))
-    targets = [target_of(nothing_given)]
+    targets = [api_server_key(nothing_given)]
     for variable, value in (
         ("KUBECONFIG", str(second)),
         ("K8S_AUTH_CONTEXT", "a"),
@@ -193,7 +193,7 @@ def test_the_target_follows_the_environment_and_holds_no_token(
         ("K8S_AUTH_HOST", "https://127.0.0.1:4"),
     ):
         monkeypatch.setenv(variable, value)
-        targets.append(target_of(nothing_given))
+        targets.append(api_server_key(nothing_given))
     assert targets[3] == targets[0]
     assert len(set(map(str, targets))) == 4
     assert not any(token in str(targets) for token in ("'one'", "'two'"))

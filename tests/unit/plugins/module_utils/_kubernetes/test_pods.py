@@ -6,7 +6,11 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import PodClue, is_pod_name, pod_clue_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import (
+    PodNameHints,
+    is_pod_name,
+    pod_hints_from_node_name,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming
 from hypothesis import given
 from hypothesis import strategies as st
@@ -18,12 +22,14 @@ DOMAIN = "cluster.local"
 @pytest.mark.parametrize(("mode", "namespace"), [("ip", None), ("dns", "prod")])
 def test_ip_address_is_recovered_from_a_generated_node_name(ip: str, mode: str, namespace: str | None) -> None:
     name = Naming("app", mode, DOMAIN, None).name(ip, "prod", None, None)
-    assert pod_clue_of(name.partition("@")[2], mode, DOMAIN) == PodClue(ip, namespace=namespace)
+    assert pod_hints_from_node_name(name.partition("@")[2], mode, DOMAIN) == PodNameHints(ip, namespace=namespace)
 
 
 def test_pod_name_is_recovered_from_a_generated_node_name() -> None:
     name = Naming("app", "hostname", DOMAIN, "chat").name("10.1.0.7", "prod", "chat-7", None)
-    assert pod_clue_of(name.partition("@")[2], "hostname", DOMAIN) == PodClue(pod_name="chat-7", namespace="prod")
+    assert pod_hints_from_node_name(name.partition("@")[2], "hostname", DOMAIN) == PodNameHints(
+        pod_name="chat-7", namespace="prod"
+    )
 
 
 @pytest.mark.parametrize(
@@ -45,7 +51,7 @@ def test_pod_name_is_recovered_from_a_generated_node_name() -> None:
     ],
 )
 def test_name_that_does_not_fit_the_mode_gives_no_pod(mode: str, host: str) -> None:
-    assert pod_clue_of(host, mode, DOMAIN) is None
+    assert pod_hints_from_node_name(host, mode, DOMAIN) is None
 
 
 @given(
@@ -53,12 +59,12 @@ def test_name_that_does_not_fit_the_mode_gives_no_pod(mode: str, host: str) -> N
     mode=st.sampled_from(["ip", "dns", "hostname"]),
 )
 def test_recovered_pod_name_and_namespace_are_safe_in_a_url_path(host: str, mode: str) -> None:
-    trace = pod_clue_of(host, mode, DOMAIN)
+    trace = pod_hints_from_node_name(host, mode, DOMAIN)
     for part in (trace.pod_name, trace.namespace) if trace else ():
         assert part is None or is_pod_name(part)
 
 
 def test_pod_is_searched_only_in_the_namespaces_of_the_topology() -> None:
-    assert PodClue("10.1.0.7").within(["a", "b"]) == ["a", "b"]
-    assert PodClue("10.1.0.7", namespace="b").within(["a", "b"]) == ["b"]
-    assert PodClue("10.1.0.7", namespace="c").within(["a", "b"]) == []
+    assert PodNameHints("10.1.0.7").within(["a", "b"]) == ["a", "b"]
+    assert PodNameHints("10.1.0.7", namespace="b").within(["a", "b"]) == ["b"]
+    assert PodNameHints("10.1.0.7", namespace="c").within(["a", "b"]) == []

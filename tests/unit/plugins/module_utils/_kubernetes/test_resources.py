@@ -8,24 +8,24 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resources import (
     RESOURCES,
-    page_of,
-    version_of,
+    list_resource_version,
+    parse_list_page,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 
 def test_page_gives_items_and_continue_token_or_an_error() -> None:
     payload = {"kind": "PodList", "metadata": {"continue": "x"}, "items": [1]}
-    assert page_of(payload, RESOURCES["pods"]) == ([1], "x")
-    assert page_of({**payload, "metadata": {}}, RESOURCES["pods"]) == ([1], "")
+    assert parse_list_page(payload, RESOURCES["pods"]) == ([1], "x")
+    assert parse_list_page({**payload, "metadata": {}}, RESOURCES["pods"]) == ([1], "")
     for wrong in ("x", None, {}, {**payload, "items": {}}, {**payload, "kind": {"a": 1}}):
         with pytest.raises(DiscoveryError):
-            page_of(wrong, RESOURCES["pods"])
+            parse_list_page(wrong, RESOURCES["pods"])
 
 
 def test_page_gives_its_resource_version_or_an_error() -> None:
     payload = {"kind": "PodList", "metadata": {"resourceVersion": "7", "continue": "x"}, "items": []}
-    assert version_of(payload, RESOURCES["pods"]) == "7"
+    assert list_resource_version(payload, RESOURCES["pods"]) == "7"
     for wrong in (None, {**payload, "kind": "NodeList"}, {**payload, "metadata": {}}, {**payload, "metadata": None}):
         with pytest.raises(DiscoveryError):
-            version_of(wrong, RESOURCES["pods"])
+            list_resource_version(wrong, RESOURCES["pods"])

@@ -20,7 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.base import Rules
-from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.declared import DeclaredFacts, rules_from_facts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.exclusive import ExclusiveRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.joins_alone import JoinsAloneRules
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.links.transitive import TransitiveRules
@@ -56,7 +56,7 @@ any_rules = st.builds(
     prune_spreads=st.booleans(),
     joins_alone=st.booleans(),
     comes_back=st.booleans(),
-).map(rules_of)
+).map(rules_from_facts)
 """Any rules that the filter membership_plan accepts."""
 recent_prunes = st.sets(st.sampled_from(NAMES), max_size=3).map(frozenset)
 

@@ -9,7 +9,10 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node, SourceAnswer
-from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import discovery_of, listing_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._results.discovery_data import (
+    discovery_from_result,
+    discovery_to_result,
+)
 
 ANSWERED = SourceAnswer("app.test A", "10.0.0.53:53", 12.5, 30.0)
 NODES = [Node("a@h"), Node("b@h", "10.0.0.1", "terminating", {"zone": "x"})]
@@ -29,20 +32,20 @@ NODES = [Node("a@h"), Node("b@h", "10.0.0.1", "terminating", {"zone": "x"})]
     ],
 )
 def test_discovery_survives_a_round_trip(discovery: Discovery) -> None:
-    assert discovery_of(listing_of(discovery), discovery.authoritative) == discovery
+    assert discovery_from_result(discovery_to_result(discovery), discovery.authoritative) == discovery
 
 
 def test_partial_listing_without_reasons_is_rejected() -> None:
     with pytest.raises(ValueError, match="at least one reason"):
-        discovery_of({"nodes": [], "status": "partial"})
+        discovery_from_result({"nodes": [], "status": "partial"})
 
 
 def test_empty_optional_keys_are_omitted() -> None:
-    assert set(listing_of(Discovery.complete(NODES))) == {"nodes", "status", "reasons"}
+    assert set(discovery_to_result(Discovery.complete(NODES))) == {"nodes", "status", "reasons"}
 
 
 def test_still_running_is_sorted() -> None:
-    listing = listing_of(replace(Discovery.complete([]), still_running=frozenset("cab")))
+    listing = discovery_to_result(replace(Discovery.complete([]), still_running=frozenset("cab")))
     assert listing["still_running"] == ["a", "b", "c"]
 
 
@@ -67,4 +70,4 @@ def test_still_running_is_sorted() -> None:
 )
 def test_malformed_optional_keys_are_rejected(wrong: dict[str, object]) -> None:
     with pytest.raises(ValueError, match="|".join(("answer", *wrong))):
-        discovery_of({"nodes": [], "status": "complete", **wrong})
+        discovery_from_result({"nodes": [], "status": "complete", **wrong})

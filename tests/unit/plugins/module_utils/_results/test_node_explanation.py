@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.base import NOT_QUERIED, Driver, Phase
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import phases_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import connection_phases
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.driver import ExecDriver
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import PortForwardError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import Entry, MemberTable
@@ -144,7 +144,7 @@ def test_connect_to_a_down_node_is_not_predicted() -> None:
 
 
 def test_every_referenced_guide_and_section_exists() -> None:
-    beam = phases_of({"transport": "port_forward", "port": None})
+    beam = connection_phases({"transport": "port_forward", "port": None})
     assert beam[0].name == PortForwardError.phase
     phases = [*beam, *ExecDriver.phases, *Driver.phases]
     for guide in {*(phase.guide for phase in phases), subject.CONVERGE, subject.STRATEGIES, subject.REFUSED}:

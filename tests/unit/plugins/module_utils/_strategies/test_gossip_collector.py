@@ -15,7 +15,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossi
     MAX_SENDERS,
     HeartbeatCollector,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import UnreadableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import UnreadablePacketError
 
 PORT = 45892
 
@@ -23,7 +23,7 @@ PORT = 45892
 def node_of(packet: bytes) -> str:
     if b"@" in packet:
         return packet.decode()
-    raise UnreadableError(packet.decode())
+    raise UnreadablePacketError(packet.decode())
 
 
 @pytest.fixture

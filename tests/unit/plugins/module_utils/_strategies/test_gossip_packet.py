@@ -22,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossi
     UNENCRYPTED,
     UNNAMED_SENDER,
     WRONG_SECRET,
-    UnreadableError,
+    UnreadablePacketError,
     packet_parser,
 )
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
@@ -60,7 +60,7 @@ secret_node = packet_parser(SECRET)
 
 
 def rejection_reason(node_of: Callable[[bytes], str], packet: bytes) -> str:
-    with pytest.raises(UnreadableError) as error:
+    with pytest.raises(UnreadablePacketError) as error:
         node_of(packet)
     return error.value.reason
 
@@ -206,7 +206,7 @@ def test_non_ascii_secret_is_encoded_as_utf_8() -> None:
 def assert_parsed_or_rejected(packet: bytes) -> None:
     def read() -> None:
         for node_of in (plain_node, secret_node):
-            with contextlib.suppress(UnreadableError):
+            with contextlib.suppress(UnreadablePacketError):
                 assert "@" in node_of(packet)
 
     assert_cheap(read, seconds=0.5)
@@ -254,7 +254,7 @@ def test_malformed_packets_are_cheap_to_parse() -> None:
 
     def read_all(node_of: Callable[[bytes], str]) -> None:
         for packet in packets:
-            with contextlib.suppress(UnreadableError):
+            with contextlib.suppress(UnreadablePacketError):
                 node_of(packet)
 
     for node_of in (plain_node, secret_node):

@@ -6,11 +6,11 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import Channel, channel_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.listener import Channel, parse_channel
 
 
 def channel(**config: object) -> Channel:
-    return channel_of(source_of({"topology": "chat", "strategy": "gossip", "config": config}).config)
+    return parse_channel(source_of({"topology": "chat", "strategy": "gossip", "config": config}).config)
 
 
 @pytest.mark.parametrize(

@@ -12,13 +12,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.commo
     nameservers,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.nameservers import (
-    nameservers_of,
+    choose_nameservers,
     search_domains,
 )
 
 
 def specs(entries: Sequence[str] | None, attempt: int = 0) -> list[str]:
-    return [str(server) for server in nameservers_of({"nameservers": entries, "port": 53}, attempt)]
+    return [str(server) for server in choose_nameservers({"nameservers": entries, "port": 53}, attempt)]
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,11 @@ from __future__ import annotations
 import math
 from itertools import combinations
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import MAX_WIDTH, NODE_RADIUS, layout
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.layout import (
+    MAX_WIDTH,
+    NODE_RADIUS,
+    lay_out_graph,
+)
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -23,8 +27,8 @@ def distance(one, other):
 
 @given(SIZES, st.integers(0, 40))
 def test_no_two_nodes_overlap_and_all_are_inside_the_picture(sizes, apart) -> None:
-    plan = layout(sizes, apart)
-    assert plan == layout(sizes, apart)
+    plan = lay_out_graph(sizes, apart)
+    assert plan == lay_out_graph(sizes, apart)
     assert [len(island.nodes) for island in plan.islands] == sizes
     assert len(plan.apart) == apart
     assert plan.width <= MAX_WIDTH
@@ -38,7 +42,7 @@ def test_no_two_nodes_overlap_and_all_are_inside_the_picture(sizes, apart) -> No
 
 @given(SIZES, st.integers(0, 40))
 def test_islands_contain_their_nodes_and_do_not_overlap(sizes, apart) -> None:
-    plan = layout(sizes, apart)
+    plan = lay_out_graph(sizes, apart)
     for island in plan.islands:
         assert all(distance(island.centre, spot) + NODE_RADIUS < island.radius for spot in island.nodes)
         assert island.radius <= island.centre.x <= plan.width - island.radius

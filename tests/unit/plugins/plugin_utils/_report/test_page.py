@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup import element, escape_invisible
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import page, without_timestamps
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import render_page, without_timestamps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import summary_of
@@ -73,7 +73,7 @@ class ParsedPage(HTMLParser):
 
 
 def parsed_page(*readings):
-    return ParsedPage(page(readings, "Clusters", TIME))
+    return ParsedPage(render_page(readings, "Clusters", TIME))
 
 
 def text_of(*readings):
@@ -103,7 +103,7 @@ def hostile(bad):
 @pytest.mark.parametrize("bad", HOSTILE, ids=ascii)
 def test_untrusted_data_adds_no_tags_or_attributes(bad) -> None:
     harmless = parsed_page(hostile("harmless"))
-    seen = ParsedPage(page([hostile(bad)], bad, TIME))
+    seen = ParsedPage(render_page([hostile(bad)], bad, TIME))
     assert seen.tags <= ALLOWED
     assert seen.tags == harmless.tags
     assert seen.attributes == harmless.attributes
@@ -113,7 +113,7 @@ def test_untrusted_data_adds_no_tags_or_attributes(bad) -> None:
 
 @given(st.lists(st.text(), min_size=1, max_size=4, unique=True), st.text())
 def test_any_node_name_gives_well_formed_html_without_control_characters(nodes, reason) -> None:
-    text = page([parse_result("app", result([nodes], unreachable={nodes[0]: reason}))], reason, TIME)
+    text = render_page([parse_result("app", result([nodes], unreachable={nodes[0]: reason}))], reason, TIME)
     text.encode()
     assert ParsedPage(text).tags <= ALLOWED
     assert not re.search("[\x00-\x09\x0b-\x1f\x7f\u202a-\u202e\u2066-\u2069]", text)
@@ -123,7 +123,7 @@ def test_any_node_name_gives_well_formed_html_without_control_characters(nodes, 
 def test_each_svg_is_well_formed_xml(size) -> None:
     everyone = names(size)
     lost = everyone[-1]
-    text = page([parse_result("app", result([everyone[:-1], [lost]], unreachable={lost: "<"}))], "x", TIME)
+    text = render_page([parse_result("app", result([everyone[:-1], [lost]], unreachable={lost: "<"}))], "x", TIME)
     pictures = re.findall(r"<svg .*?</svg>", text, re.DOTALL)
     assert pictures
     for picture in pictures:
@@ -142,7 +142,7 @@ def test_page_lists_every_topology_worst_first() -> None:
         parse_result("gone", {"unreachable": True, "msg": "No route to host"}),
         parse_result("never", {}),
     ]
-    found = re.findall(r'<h2 id="t\d+-name"><bdi class="name">(\w+)<', page(readings, "Clusters", TIME))
+    found = re.findall(r'<h2 id="t\d+-name"><bdi class="name">(\w+)<', render_page(readings, "Clusters", TIME))
     assert found == ["gone", "failed", "never", "split9", "split10", "whole"]
     text = text_of(*readings)
     assert "5 of 6 topologies need attention" in text
@@ -197,7 +197,7 @@ def test_summary_groups_unreachable_nodes_by_cause() -> None:
 
 def test_large_island_is_collapsed_but_nodes_with_remarks_stay_visible() -> None:
     def lists(given):
-        text = page([parse_result("app", given)], "x", TIME)
+        text = render_page([parse_result("app", given)], "x", TIME)
         folded = "".join(re.findall("<details>.*?</details>", text, re.DOTALL))
         return folded.count('class="name"'), text.count("<bdi") - folded.count("<bdi") - 1
 
@@ -213,13 +213,13 @@ def test_converge_command_is_shown_only_if_changes_are_planned() -> None:
         parse_result("other", result([[one] for one in names(2)], plan=plan)),
         parse_result("whole", result([names(2)])),
     ]
-    text = page(readings, "x", TIME, commands={name: f"heal <{name}>" for name in ("split", "whole")})
+    text = render_page(readings, "x", TIME, commands={name: f"heal <{name}>" for name in ("split", "whole")})
     assert re.findall("<code>(.*)</code>", text) == ["heal &lt;split&gt;"]
 
 
 def test_page_reloads_only_with_the_refresh_option() -> None:
-    assert 'http-equiv="refresh"' not in page([], "x", TIME)
-    assert '<meta http-equiv="refresh" content="60">' in page([], "x", TIME, refresh=60)
+    assert 'http-equiv="refresh"' not in render_page([], "x", TIME)
+    assert '<meta http-equiv="refresh" content="60">' in render_page([], "x", TIME, refresh=60)
 
 
 def test_full_mesh_is_not_whole_if_the_nodes_keep_a_member_table() -> None:
@@ -240,8 +240,8 @@ def test_unknown_figures_are_not_shown_as_zero() -> None:
 
 def test_cluster_size_selects_graph_matrix_or_no_drawing() -> None:
     for size, mark in ((40, 'class="graph"'), (41, 'class="matrix"'), (1000, 'class="matrix"')):
-        assert mark in page([parse_result("app", result([names(size)]))], "x", TIME)
-    text = page([parse_result("app", result([names(1001)]))], "x", TIME)
+        assert mark in render_page([parse_result("app", result([names(size)]))], "x", TIME)
+    text = render_page([parse_result("app", result([names(1001)]))], "x", TIME)
     assert "<svg" not in text
     assert "1,001 nodes are too many" in text
     assert "app@10.0.0.1001" in text
@@ -249,7 +249,7 @@ def test_cluster_size_selects_graph_matrix_or_no_drawing() -> None:
 
 @pytest.mark.parametrize("size", [41, 60, 61, 120, 121, 250, 251, 500, 501, 1000])
 def test_matrix_labels_do_not_overlap(size) -> None:
-    text = page([parse_result("app", result([names(size)]))], "x", TIME)
+    text = render_page([parse_result("app", result([names(size)]))], "x", TIME)
     for place, least in (('y="([0-9.]+)" class="row"', 11), ('x="([0-9.]+)" y="[0-9.]+" class="column"', 26)):
         found = [float(number) for number in re.findall(place, text)]
         assert len(found) > 5
@@ -259,7 +259,7 @@ def test_matrix_labels_do_not_overlap(size) -> None:
 def test_irregular_matrix_is_not_drawn() -> None:
     everyone = names(400)
     pairs = [(a, b) for at, a in enumerate(everyone) for b in everyone[at + 1 :: 2]]
-    text = page([parse_result("app", result([everyone], missing=pairs))], "x", TIME)
+    text = render_page([parse_result("app", result([everyone], missing=pairs))], "x", TIME)
     assert "too irregular to draw" in text
     assert len(text) < 400_000
 
@@ -280,19 +280,19 @@ def test_page_shows_the_newest_events_first_and_counts_the_omitted_ones() -> Non
 def test_pages_that_differ_only_in_timestamps_compare_equal() -> None:
     before, later = result([names(3)]), result([names(3)], time="2026-11-22T15:00:00Z")
     pages = [
-        page([parse_result("app", before)], "x", TIME),
-        page([parse_result("app", later)], "x", "2026-11-22T15:00:01Z"),
+        render_page([parse_result("app", before)], "x", TIME),
+        render_page([parse_result("app", later)], "x", "2026-11-22T15:00:01Z"),
     ]
     assert pages[0] != pages[1]
     assert without_timestamps(pages[0]) == without_timestamps(pages[1])
     assert "15:00:0" not in without_timestamps(pages[1])
-    assert without_timestamps(page([parse_result("app", result([names(4)]))], "x", TIME)) != without_timestamps(
+    assert without_timestamps(render_page([parse_result("app", result([names(4)]))], "x", TIME)) != without_timestamps(
         pages[0]
     )
 
 
 def test_page_loads_no_resources_and_allows_only_its_own_style() -> None:
-    text = page([parse_result("app", result([names(3)]))], "x", TIME)
+    text = render_page([parse_result("app", result([names(3)]))], "x", TIME)
     policy = f"default-src &#39;none&#39;; style-src &#39;{STYLE_HASH}&#39;; img-src data:"
     assert policy in text
     assert f"<style>{STYLE}</style>" in text
@@ -366,7 +366,9 @@ def test_island_colours_differ_from_each_other_and_from_link_states(colours) -> 
 )
 def test_member_table_has_members_and_a_gauge_instead_of_a_mesh(states, level, outlook) -> None:
     members = [member(number, state) for number, state in enumerate(states, start=1)]
-    html = page([parse_result("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME)
+    html = render_page(
+        [parse_result("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME
+    )
     seen = ParsedPage(html)
     words = " ".join(" ".join(seen.words).split())
     assert f'class="quorum {level}"' in html
@@ -388,6 +390,6 @@ def test_member_details_are_escaped(bad) -> None:
 
 def test_writes_to_a_cluster_do_not_change_its_page() -> None:
     def text(**details):
-        return without_timestamps(page([parse_result("kv", table_result([member(1, **details)]))], "kv", TIME))
+        return without_timestamps(render_page([parse_result("kv", table_result([member(1, **details)]))], "kv", TIME))
 
     assert text(raft_index=5, lag=0, db_size=1) == text(raft_index=9, lag=2, db_size=2) != text(version="3.6.0")
