@@ -44,9 +44,7 @@ def http_error_advice(connection: ApiConnection, status: int, body: bytes) -> Op
         return f"{_HOST_OPTION} begins with http://, but this port expects TLS: use https://"
     path = urlsplit(connection.host).path
     if status == 403 and path and _NON_RESOURCE_PATH.search(text):
-        return (
-            f"{_HOST_OPTION} has the path {path!r}, which is not the root of this server's API: remove the path"
-        )
+        return f"{_HOST_OPTION} has the path {path!r}, which is not the root of this server's API: remove the path"
     if status == 403 and '"system:anonymous"' in text:
         return f"the server treats the request as anonymous: {_unauthorized_advice(connection)}"
     if status == 400 and not text.lstrip().startswith("{"):

@@ -136,9 +136,7 @@ def _draw_axis_numbers(names: tuple[str, ...], side: float) -> Iterator[Markup]:
                 class_="row",
             )
         if number == 1 or number % across == 0:
-            yield element(
-                "text", number, x=_svg_number(at), y=_svg_number(_LEFT_MARGIN - 6), class_="column"
-            )
+            yield element("text", number, x=_svg_number(at), y=_svg_number(_LEFT_MARGIN - 6), class_="column")
 
 
 def _label_interval(side: float, label_size: float) -> int:

@@ -76,9 +76,7 @@ def _draw_island_outlines(plan: Layout) -> Markup:
     for number, island in enumerate(plan.islands, start=1):
         x, y = _svg_number(island.centre.x), _svg_number(island.centre.y)
         hulls.append(
-            element(
-                "circle", cx=x, cy=y, r=_svg_number(island.radius), class_=f"hull {island_colour_class(number)}"
-            )
+            element("circle", cx=x, cy=y, r=_svg_number(island.radius), class_=f"hull {island_colour_class(number)}")
         )
     return element("g", *hulls)
 
@@ -88,10 +86,7 @@ def _draw_island_labels(plan: Layout) -> Markup:
     labels = [(f"island {number}", island.label) for number, island in enumerate(plan.islands, start=1)]
     if plan.apart:
         labels.append(("in no island", Point(plan.width / 2, plan.apart_top + 11)))
-    texts = (
-        element("text", text, x=_svg_number(at.x), y=_svg_number(at.y), class_="label")
-        for text, at in labels
-    )
+    texts = (element("text", text, x=_svg_number(at.x), y=_svg_number(at.y), class_="label") for text, at in labels)
     return element("g", *texts)
 
 

@@ -147,7 +147,7 @@ class FencedOpener(ConnectionOpener):
         except CookieRejected as error:
             rejected = error
         try:
-            connection = await self._open_with(self.fence.cookie_of(node.name), node, calls)
+            connection = await self._open_with_cookie(self.fence.cookie_of(node.name), node, calls)
         except CookieRejected:
             with contextlib.suppress(CookieRejected):
                 return await super().open(node, calls)
