@@ -56,6 +56,9 @@ ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
     "report": frozenset(
         f"report_{word}" for word in ("failures", "metrics", "mode", "page", "refresh", "results", "title")
     ),
+    "rolling": frozenset(
+        f"rolling_{word}" for word in ("expires_after", "force", "node", "skip", "tasks", "wait_timeout")
+    ),
     "schedule": frozenset(f"schedule_{word}" for word in _SCHEDULE),
 }
 """The known variables of each role or playbook, keyed by prefix. The user's own variables may share these prefixes."""

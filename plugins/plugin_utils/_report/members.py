@@ -16,7 +16,7 @@ from .topology_result import Member, MemberList, TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN, count
 
 NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
-_HEADINGS = (NAME, ID, ROLE, STATE, "Version", ENDPOINT, "DB size", TERM, INDEX, "Lag", "Holds", NOTE)
+_HEADINGS = (NAME, ID, ROLE, STATE, "Version", ENDPOINT, "DB size", TERM, INDEX, "Lag", "Holds", "May stop", NOTE)
 
 
 class MemberRow(NamedTuple):
@@ -51,6 +51,7 @@ def _state(member: Member, result: TopologyResult) -> tuple[str, str]:
 
 def _row(member: Member, result: TopologyResult) -> MemberRow:
     state, level = _state(member, result)
+    stop = result.ok_to_stop.get(member.name)
     values = (
         member.display_name,
         member.id if member.id != member.name else "",
@@ -63,6 +64,7 @@ def _row(member: Member, result: TopologyResult) -> MemberRow:
         member.raft_index,
         member.lag,
         _holdings(member),
+        stop and ("yes" if stop.ok else f"no: {stop.reason}"),
         ", ".join(_notes(member, result)),
     )
     return MemberRow(_known_cells(dict(zip(_HEADINGS, values))), level)

@@ -41,6 +41,8 @@ _HELP = {
     "connected_nodes": "Nodes that the last run connected.",
     "pruned_nodes": "Nodes that the last run pruned.",
     "paused": "1 if changes are paused, else 0.",
+    "ok_to_stop": "1 if the member may stop now, else 0.",
+    "maintenance": "1 for each member that is in maintenance.",
     _ABSENT: "Seconds for which a member has been missing from the source.",
     "changed_timestamp_seconds": "Unix time at which a run last changed the cluster.",
     _TIME: "Unix time at which the cluster was last read.",
@@ -102,6 +104,10 @@ def _samples(result: TopologyResult) -> Iterator[_Sample]:
             yield sample(_TIME, seconds)
             for node, time in result.missing_since.items():
                 yield sample(_ABSENT, max(0, seconds - (_seconds(time) or seconds)), ("node", node))
+    for node, answer in result.ok_to_stop.items():
+        yield sample("ok_to_stop", int(answer.ok), ("node", node))
+        if answer.maintenance_until:
+            yield sample("maintenance", 1, ("node", node))
     if result.paused is not None:
         yield sample("paused", int(bool(result.paused)))
     if (changed := _seconds(result.changed)) is not None:

@@ -16,7 +16,7 @@ from ...module_utils._results.operations import event_word
 from . import mesh_drawing as graph
 from .findings import explanation
 from .legend import LegendItem, legend
-from .markup import truncate
+from .markup import format_time, truncate
 from .matrix import matrix
 from .members import MemberRow, headings_of, member_rows
 from .node_list import NodeGroup, node_groups
@@ -126,6 +126,8 @@ def _facts(result: TopologyResult) -> Iterator[Fact]:
     if known:
         yield _number("unreachable", len(result.unreachable), bool(result.unreachable))
         yield _number("refused", len(result.refused), bool(result.refused))
+    if result.ok_to_stop:
+        yield _number("may stop", sum(answer.ok for answer in result.ok_to_stop.values()))
     if result.paused:
         yield Fact("changes", "paused", "text wrong")
     if result.status:
@@ -184,6 +186,11 @@ def _parts(result: TopologyResult, command: str) -> Iterator[Part]:
     yield _part("Refused changes", (_action(row, result) for row in result.refused if row not in waiting))
     if result.paused:
         yield _part("Paused", [Row(truncate(result.paused, _MAX_REASON_LENGTH))])
+    stops = [(result.display_name(name), answer) for name, answer in result.ok_to_stop.items()]
+    in_maintenance = ((name, one.maintenance_until) for name, one in stops if one.maintenance_until)
+    yield _part("In maintenance", (Row(node=name, why=f"until {format_time(until)}") for name, until in in_maintenance))
+    blocked = ((name, one.detail) for name, one in stops if not one.ok)
+    yield _part("May not stop", (Row(node=name, why=truncate(why, _MAX_REASON_LENGTH)) for name, why in blocked))
     if result.changing:
         yield _part("Change in progress", [Row(truncate(result.changing, _MAX_REASON_LENGTH))])
     yield _part("Recent changes", (_event(event, result) for event in reversed(result.changes)))

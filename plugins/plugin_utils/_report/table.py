@@ -13,7 +13,7 @@ from ...module_utils._io.text import printable
 from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Verdict
 from . import findings, members
-from .markup import truncate
+from .markup import format_time, truncate
 from .topology_result import ActionRow, MemberList, TopologyResult, by_name
 from .words import GOOD, past_tense_verb, quorum_of, status_of
 
@@ -100,7 +100,8 @@ def diagrams(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
             actions.append(f"{row.verb.infinitive} {result.display_name(row.node)} {when}")
         if result.diagram:
             nothing = ["Nothing to do."] if result.converged and result.plan is not None else []
-            lines = (*result.diagram, "", *result.reasons, *(actions or nothing), "")
+            stops = (f"may not stop: {text}" for text in _blocked_stops(result))
+            lines = (*result.diagram, "", *result.reasons, *(actions or nothing), *stops, "")
             yield from (TableLine(printable(line)) for line in lines)
 
 
@@ -130,6 +131,12 @@ def _details(result: TopologyResult, would: bool, with_quorum: bool) -> Iterator
         yield quorum_of(result, result.table).label
     if result.paused:
         yield f"paused: {truncate(result.paused, _MAX_TEXT_LENGTH)}"
+    for name, answer in result.ok_to_stop.items():
+        if answer.maintenance_until:
+            yield f"{result.display_name(name)} is in maintenance until {format_time(answer.maintenance_until)}"
+    # A member list has its own column. For a mesh that is not whole, the other lines already show the cause.
+    if not result.table and result.verdict == Verdict.WHOLE and len(result.ok_to_stop) > 1:
+        yield from (f"may not stop: {text}" for text in _blocked_stops(result))
     if result.changing:
         yield f"being changed by {truncate(result.changing, _MAX_TEXT_LENGTH)}"
     yield from (finding.text for finding in findings.refusals(result))
@@ -137,6 +144,13 @@ def _details(result: TopologyResult, would: bool, with_quorum: bool) -> Iterator
     yield from reasons[:_MAX_REASONS]
     if len(reasons) > _MAX_REASONS:
         yield f"and {len(reasons) - _MAX_REASONS} more reasons"
+
+
+def _blocked_stops(result: TopologyResult) -> Iterator[str]:
+    """Yield the members that may not stop, grouped by their reason code."""
+    blocked = {name: answer.reason for name, answer in result.ok_to_stop.items() if not answer.ok}
+    for reason in sorted(set(blocked.values())):
+        yield f"{result.abbreviate(name for name in blocked if blocked[name] == reason)} ({reason})"
 
 
 def _by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:

@@ -47,14 +47,14 @@ def show_table(
     else:
         lines = table(topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit")))
         _warn_of_omitted_findings(topology_results, lambda one: " ".join(details(one)))
-    _print([*diagrams(topology_results), *lines] if Display().verbosity else lines)
+    print_lines([*diagrams(topology_results), *lines] if Display().verbosity else lines)
     return write_files(topology_results, options, variables, check_mode)
 
 
 def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
     """Print one line for each topology, and write the same facts as JSON to ``output``."""
     _warn_of_omitted_findings(topology_results, line_of)
-    _print(check_lines(topology_results, allow))
+    print_lines(check_lines(topology_results, allow))
     if output:
         path = path_of(output)
         try:
@@ -75,7 +75,7 @@ def show_diffs(results: Mapping[str, Mapping[str, Any]]) -> None:
             diff = unified_diff(before, after, f"before: {name}", f"after: {name}", lineterm="")
             lines += [TableLine(line, {"-": BAD, "+": GOOD}.get(line[0], NOTICE)) for line in diff]
     if lines:
-        _print(lines)
+        print_lines(lines)
 
 
 def _warn_of_omitted_findings(
@@ -91,7 +91,7 @@ def _warn_of_omitted_findings(
             Display().display(f"[WARNING]: {warning}", color=C.config.get_config_value("COLOR_WARN"), stderr=True)
 
 
-def _print(lines: Sequence[TableLine]) -> None:
+def print_lines(lines: Sequence[TableLine]) -> None:
     """Print the lines in as few messages as possible, on the standard error if the standard output is JSON."""
     callback = str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
     for message in _messages(map(_coloured, lines), _AWX_MESSAGE_LIMIT if callback == "awx_display" else sys.maxsize):

@@ -75,6 +75,15 @@ class Member:
     holds: Mapping[str, int] | None
 
 
+class StopAnswer(NamedTuple):
+    """One member in ``ok_to_stop``. ``reason`` and ``detail`` describe the first obstacle, if there is one."""
+
+    ok: bool
+    reason: str
+    detail: str
+    maintenance_until: str
+
+
 @dataclass(frozen=True)
 class MemberList:
     """The ``table`` of a result. ``tolerance`` is how many more voters can fail, and is negative without quorum."""
@@ -142,6 +151,7 @@ class TopologyResult:
     table: MemberList | None = None
     done: tuple[ActionRow, ...] = ()
     failed_connects: frozenset[str] = frozenset()
+    ok_to_stop: Mapping[str, StopAnswer] = field(default_factory=dict)
 
     @cached_property
     def _display_names(self) -> Mapping[str, str]:
@@ -268,7 +278,14 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
         ),
         diagram=tuple(map(_text, _list(given.get("picture")))),
         knows_node=bool(_mapping(given.get("story")).get("nodes")),
+        ok_to_stop={name: _stop_answer(_mapping(one)) for name, one in _mapping(given.get("ok_to_stop")).items()},
     )
+
+
+def _stop_answer(given: Mapping[str, Any]) -> StopAnswer:
+    first = _mapping(next(iter(_list(given.get("reasons"))), None))
+    texts = (first.get("reason"), first.get("detail"), given.get("maintenance_until"))
+    return StopAnswer(given.get("ok") is True, *map(_text, texts))
 
 
 def by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:

@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How the terminal, the page and the metrics show whether each member may stop."""
+
+from __future__ import annotations
+
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.section import section
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import details, table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
+
+from tests.harness.report.results import member, result, table_result
+
+BLOCKED = {"ok": False, "reasons": [{"reason": "maintenance", "detail": "kv3 is in maintenance"}]}
+STOPS = {"kv1": BLOCKED, "kv2": BLOCKED, "kv3": {"ok": True, "maintenance_until": "2026-11-22T15:03:07Z"}}
+KV = parse_result("kv", table_result([member(1), member(2), member(3)], ok_to_stop=STOPS))
+
+
+def test_member_list_has_a_column_and_the_maintenance_a_line() -> None:
+    lines = [line.text for line in table([KV])]
+    at = lines[1].index("MAY STOP")
+    assert [line[at:] for line in lines[2:5]] == ["no: maintenance", "no: maintenance", "yes"]
+    assert "kv3 is in maintenance until 2026-11-22 15:03" in lines[-1]
+
+
+def test_whole_mesh_names_the_nodes_that_may_not_stop() -> None:
+    blocked = {"ok": False, "reasons": [{"reason": "min_nodes"}]}
+    chat = parse_result("chat", result([["a", "b"]], ok_to_stop={"a": blocked, "b": blocked}))
+    assert details(chat) == ["chat: may not stop: a, b (min_nodes)"]
+
+
+def test_metrics_have_a_sample_for_each_member() -> None:
+    lines = metrics([KV]).splitlines()
+    assert [line[-1] for line in lines if line.startswith("selfheal_cluster_ok_to_stop{")] == ["0", "0", "1"]
+    assert 'selfheal_cluster_maintenance{topology="kv",node="kv3"} 1' in lines
+
+
+def test_page_gives_the_reason_for_each_member() -> None:
+    parts = {part.title: part.rows for part in section(KV, "kv", "").parts}
+    assert [(row.node, row.why) for row in parts["May not stop"]] == [
+        (name, "kv3 is in maintenance") for name in ("kv1", "kv2")
+    ]
+    assert [row.node for row in parts["In maintenance"]] == ["kv3"]
