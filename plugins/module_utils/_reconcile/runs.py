@@ -164,7 +164,7 @@ def run_to_result(main: Callable[[], Coroutine[Any, Any, None]], result: Callabl
     try:
         asyncio.run(main())
     except asyncio.CancelledError:
-        problem = "the run was interrupted. The result shows what was done so far, and it is safe to run again"
+        problem = "interrupted. The result shows what was done so far, and it is safe to run again"
     except RoundAborted as error:
         problem = str(error)
     returned = result()
