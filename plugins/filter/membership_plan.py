@@ -89,9 +89,11 @@ def _build_observation(
     holds: Mapping[str, frozenset[str]],
     unreachable: Mapping[str, Any],
 ) -> Observation:
-    for argument, given in (("down", down), ("holds", holds)):
-        if given.keys() - views.keys():
-            raise ValueError(f"{argument} has the key {min(given.keys() - views.keys())!r}, which is not in views")
+    for argument, by_observer in (("down", down), ("holds", holds)):
+        if by_observer.keys() - views.keys():
+            raise ValueError(
+                f"{argument} has the key {min(by_observer.keys() - views.keys())!r}, which is not in views"
+            )
     return Observation(
         {
             observer: View(
@@ -108,11 +110,11 @@ def _build_observation(
 
 def _names_by_observer(argument: str, value: Any) -> dict[str, frozenset[str]]:
     """Validate an argument that maps each observer to a list of names, and return the lists as sets."""
-    given = _require_mapping(argument, value)
-    for observer, names in given.items():
+    by_observer = _require_mapping(argument, value)
+    for observer, names in by_observer.items():
         if not isinstance(names, (list, tuple)) or not all(isinstance(name, str) for name in names):
             raise ValueError(f"{argument}[{observer!r}] is not a list of names")
-    return {str(observer): frozenset(names) for observer, names in given.items()}
+    return {str(observer): frozenset(names) for observer, names in by_observer.items()}
 
 
 def _earlier_discoveries(discovery: Discovery, policy: Policy, confirmed: Any) -> tuple[Discovery, ...]:

@@ -87,19 +87,19 @@ def _run_catching_errors(command: Command, request: Request) -> CommandResult:
         return CommandResult(ModuleResult({}), f"unexpected {type(error).__name__}: {error}")
 
 
-def unknown_option_hints(spec: Mapping[str, Any], given: Mapping[str, Any]) -> str:
+def unknown_option_hints(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> str:
     """Return the "did you mean" hints for all options that the spec lacks, as a suffix for a message."""
-    return "".join(hint for _option, hint in unknown_options(spec, given))
+    return "".join(hint for _option, hint in unknown_options(spec, arguments))
 
 
 def _without_credentials(value: Any) -> Any:
     """Return the arguments with a mask for each endpoint that has a user name or a password."""
     if isinstance(value, Mapping):
-        found = {key: _without_credentials(value[key]) for key in _ENDPOINT_KEYS if key in value}
+        cleaned = {key: _without_credentials(value[key]) for key in _ENDPOINT_KEYS if key in value}
         by_node = value.get("peer_addresses")
         if isinstance(by_node, Mapping):
-            found["peer_addresses"] = {name: _without_credentials(one) for name, one in by_node.items()}
-        return {**value, **found}
+            cleaned["peer_addresses"] = {name: _without_credentials(one) for name, one in by_node.items()}
+        return {**value, **cleaned}
     if isinstance(value, list):
         return [_without_credentials(item) for item in rejoin_split_passwords(value)]
     return MASK if isinstance(value, str) and has_credentials(value) else value

@@ -593,19 +593,19 @@ from ..module_utils._model.results import ModuleResult
 from ..module_utils._module import Command, Request, run
 from ..module_utils._reconcile.loop import run_loop
 from ..module_utils._reconcile.runs import converge, run_with_fail_on
-from ..module_utils._reconcile.timing import loop_timing_of
+from ..module_utils._reconcile.timing import parse_loop_timing
 from ..module_utils._results.events_file import EventsFile
 from ..module_utils._state.topology_state import open_state
 
 
 def run_module(request: Request) -> ModuleResult:
-    return run_with_fail_on(request.params["fail_on"], lambda: _run(request))
+    return run_with_fail_on(request.params["fail_on"], lambda: _converge_once_or_loop(request))
 
 
-def _run(request: Request) -> ModuleResult:
+def _converge_once_or_loop(request: Request) -> ModuleResult:
     params = request.params
     topology = topology_of(params)
-    timing = loop_timing_of(topology.source, params)
+    timing = parse_loop_timing(topology.source, params)
     topology = replace(topology, warnings=topology.warnings + timing.warnings)
     state = open_state(topology, params["memory"], duration_of("lock_timeout", params["lock_timeout"]))
     if params["memory_settle"]:

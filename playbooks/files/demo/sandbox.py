@@ -180,22 +180,22 @@ def _handle_command(sandbox: Sandbox, connection: socket.socket) -> tuple[str, d
 def _start_and_announce(sandbox: Sandbox) -> None:
     """Start the sandbox, print its settings, and close the output pipe, because the reader may wait for its end."""
     print(json.dumps(sandbox.start()), flush=True)
-    with open(os.devnull, "wb") as nowhere:
-        os.dup2(nowhere.fileno(), 1)
-        os.dup2(nowhere.fileno(), 2)
+    with open(os.devnull, "wb") as devnull:
+        os.dup2(devnull.fileno(), 1)
+        os.dup2(devnull.fileno(), 2)
 
 
 def _playbook_pid() -> int:
     """Return the PID of the outermost ansible-playbook ancestor. The nearer ones are its workers."""
-    pid, found = os.getpid(), 0
+    pid, outermost = os.getpid(), 0
     while pid > 1:
         pid = int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
         command = Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0") if pid else []
         if any(os.path.basename(part) == b"ansible-playbook" for part in command[:3]):
-            found = pid
-    if not found:
+            outermost = pid
+    if not outermost:
         sys.exit("This script must be started by the playbook selfheal.cluster.demo.")
-    return found
+    return outermost
 
 
 def _find_free_network() -> tuple[str, int]:

@@ -53,7 +53,10 @@ _DEFAULT_ABSENCE_TABLE = 600.0
 
 
 def policy_of(
-    given: Mapping[str, Any], config: Mapping[str, Any], may_omit_live_members: bool = False, keeps_table: bool = False
+    options: Mapping[str, Any],
+    config: Mapping[str, Any],
+    may_omit_live_members: bool = False,
+    keeps_table: bool = False,
 ) -> Policy:
     """Validate the policy and fill in its defaults.
 
@@ -65,7 +68,7 @@ def policy_of(
     :param keeps_table: whether the cluster keeps a member table.
     :raises OptionError: a value is out of range.
     """
-    values = {key: value for key, value in given.items() if value is not None}
+    values = {key: value for key, value in options.items() if value is not None}
     for key, longest in _MAX_DURATIONS.items():
         if key in values:
             values[key] = duration_of(f"policy.{key}", values[key], most=longest)
@@ -122,15 +125,15 @@ def _why_matches_nothing(pattern: str) -> Optional[str]:
     return why_not_a_host(loose.rpartition("@")[2]) if example == loose else None
 
 
-def policy_warnings(policy: Policy, whose: str, used: Collection[str] = ()) -> Iterator[str]:
+def policy_warnings(policy: Policy, driver_label: str, used: Collection[str] = ()) -> Iterator[str]:
     """Yield a warning about each part of the policy that has no effect.
 
-    :param whose: the driver's name as messages show it.
+    :param driver_label: the driver's name as messages show it.
     :param used: the driver-specific keys that the driver uses.
     """
     unused = [key for key in _DRIVER_SPECIFIC if key not in used and getattr(policy, key) != getattr(Policy, key)]
     if unused:
-        yield f"{', '.join(f'policy.{key}' for key in unused)}: has no effect with {whose} and can be removed"
+        yield f"{', '.join(f'policy.{key}' for key in unused)}: has no effect with {driver_label} and can be removed"
     for pattern in policy.scope:
         if "://" in pattern:
             yield "policy.scope: a URL never matches a member. Use a name, a host or host:port"

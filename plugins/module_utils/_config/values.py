@@ -53,21 +53,21 @@ _TIME_HINT = "write it as 2027-01-24 or 2027-01-24 18:00, in UTC or with a zone 
 _LIST_ENTRY = r"(?:\[[^\[\]\s]*\]|[^,;%s])+"
 
 
-def duration_of(option: str, given: Any, least: float = 0.0, most: float = math.inf) -> float:
+def duration_of(option: str, value: Any, least: float = 0.0, most: float = math.inf) -> float:
     """Parse a duration: a number of seconds, or a time span as Go, systemd or ISO 8601 write it.
 
     :returns: seconds.
     :raises OptionError: the value is not a duration, or is not between ``least`` and ``most`` seconds.
     """
-    text = " ".join(str(given).split())
+    text = " ".join(str(value).split())
     if re.search(r"[0-9] ?M(?![A-Za-z])", text) and not text.upper().startswith("P"):
-        raise OptionError(option, f"{given!r} is ambiguous, since systemd reads M as months: write m for minutes")
+        raise OptionError(option, f"{value!r} is ambiguous, since systemd reads M as months: write m for minutes")
     seconds = _duration_to_seconds(text.lower())
     if seconds is None or not math.isfinite(seconds):
-        raise OptionError(option, f"{given!r} is not a duration: {_DURATION_HINT}")
+        raise OptionError(option, f"{value!r} is not a duration: {_DURATION_HINT}")
     if not least <= seconds <= most:
         problem = f"less than {least:g}" if most == math.inf else f"not between {least:g} and {most:.0f}"
-        raise OptionError(option, f"{given!r} is {problem} seconds")
+        raise OptionError(option, f"{value!r} is {problem} seconds")
     return seconds
 
 
@@ -94,24 +94,24 @@ def _parse_time_span(text: str) -> Optional[float]:
     return round(sum(float(number) * _SECONDS_PER_UNIT[unit] for number, unit in parts), 9)
 
 
-def time_of(option: str, given: str) -> float:
+def time_of(option: str, value: str) -> float:
     """Parse a date, year first, with an optional time of day and zone. Without a zone it is UTC.
 
     :returns: seconds since 1970.
     :raises OptionError: the value is not such a time, or is ambiguous.
     """
-    text = " ".join(given.split())
+    text = " ".join(value.split())
     if (year_last := _YEAR_LAST.match(text)) and max(map(int, year_last.groups())) <= 12:
-        raise OptionError(option, f"{given!r} is ambiguous, since the day or the month may come first: {_TIME_HINT}")
-    found = _DATE_AND_TIME.fullmatch(text)
-    if found:
-        year, month, day, *clock = (int(part) for part in found.groups()[:-1] if part and part.isdigit())
+        raise OptionError(option, f"{value!r} is ambiguous, since the day or the month may come first: {_TIME_HINT}")
+    match = _DATE_AND_TIME.fullmatch(text)
+    if match:
+        year, month, day, *clock = (int(part) for part in match.groups()[:-1] if part and part.isdigit())
         hour, minute, second = (*clock, 0, 0, 0)[:3]
         try:
-            return datetime(year, month, day, hour, minute, second, tzinfo=_parse_time_zone(found["zone"])).timestamp()
+            return datetime(year, month, day, hour, minute, second, tzinfo=_parse_time_zone(match["zone"])).timestamp()
         except (ValueError, LookupError, OSError, ImportError):
             pass
-    raise OptionError(option, f"{given!r} is not a time: {_TIME_HINT}")
+    raise OptionError(option, f"{value!r} is not a time: {_TIME_HINT}")
 
 
 def _parse_time_zone(text: str) -> tzinfo:
@@ -127,7 +127,7 @@ def _parse_time_zone(text: str) -> tzinfo:
     return ZoneInfo(text)
 
 
-def list_of(given: Iterable[Any], at_blanks: bool = True) -> list[Any]:
+def list_of(values: Iterable[Any], at_blanks: bool = True) -> list[Any]:
     """Split the strings in a list at commas, semicolons and newlines, strip the parts, and drop empty parts.
 
     Ansible has already split a single string at its commas, but has kept the spaces. Other entries are unchanged.
@@ -136,7 +136,7 @@ def list_of(given: Iterable[Any], at_blanks: bool = True) -> list[Any]:
     """
     entry = re.compile(_LIST_ENTRY % (r"\s" if at_blanks else r"\r\n"))
     entries: list[Any] = []
-    for is_text, group in groupby(given, lambda one: isinstance(one, str)):
+    for is_text, group in groupby(values, lambda one: isinstance(one, str)):
         run = list(group)
         entries += filter(None, map(str.strip, entry.findall(",".join(run)))) if is_text else run
     return rejoin_split_passwords(entries)

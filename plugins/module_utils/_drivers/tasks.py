@@ -132,10 +132,10 @@ def parse_observation(views: Any, unreachable: Any, down: Any, desired: Sequence
     return Observation(found, {name: Unreachable(why) for name, why in problems.items() if name not in found})
 
 
-def _validate_name_lists(variable: str, given: Any) -> List[Tuple[str, Sequence[str]]]:
-    if not isinstance(given, Mapping):
+def _validate_name_lists(variable: str, value: Any) -> List[Tuple[str, Sequence[str]]]:
+    if not isinstance(value, Mapping):
         raise ValueError(f"{variable} is not a dictionary from observer to names")
-    for observer, peers in given.items():
+    for observer, peers in value.items():
         if not isinstance(peers, list) or not all(isinstance(peer, str) and peer for peer in peers):
             raise ValueError(f"{variable}[{observer!r}] is not a list of names")
-    return list(given.items())
+    return list(value.items())

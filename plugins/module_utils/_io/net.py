@@ -94,8 +94,8 @@ def parse_ip_literal(host: str) -> Optional[Address]:
 
 
 def _getaddrinfo(host: str, flags: int = 0) -> list[Address]:
-    found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM, flags=flags)
-    return [Address(family, str(sockaddr[0]), sockaddr[2:]) for family, _type, _protocol, _name, sockaddr in found]
+    infos = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM, flags=flags)
+    return [Address(family, str(sockaddr[0]), sockaddr[2:]) for family, _type, _protocol, _name, sockaddr in infos]
 
 
 def _resolve_blocking(host: str) -> list[Address]:

@@ -114,10 +114,10 @@ def _plugin_environment(settings: Mapping[str, Any], what: str) -> dict[str, str
 
 def _secret_values(environment: Mapping[str, str], arguments: Sequence[str]) -> list[str]:
     """Return the values of the environment variables and arguments whose names suggest a secret."""
-    given = list(environment.items())
-    given += [(name, value) for name, _equals, value in (argument.partition("=") for argument in arguments)]
-    given += [(name, value) for name, value in zip(arguments, arguments[1:]) if "=" not in name]
-    return [value for name, value in given if value and _SECRET_NAME.search(name) and not os.path.exists(value)]
+    named_values = list(environment.items())
+    named_values += [(name, value) for name, _equals, value in (argument.partition("=") for argument in arguments)]
+    named_values += [(name, value) for name, value in zip(arguments, arguments[1:]) if "=" not in name]
+    return [value for name, value in named_values if value and _SECRET_NAME.search(name) and not os.path.exists(value)]
 
 
 def _exec_info(version: str, cluster: Optional[Mapping[str, Any]]) -> str:
@@ -154,12 +154,12 @@ def _find_executable(command: str, settings: Mapping[str, Any]) -> str:
     if os.sep in command:
         return command
     path = os.environ.get("PATH", os.defpath)
-    found = shutil.which(command, path=path)
-    if not found:
+    executable = shutil.which(command, path=path)
+    if not executable:
         hint = settings.get("installHint")
         advice = f"; {one_line(hint)}" if isinstance(hint, str) else ""
         raise _CredentialPluginError(f"{command!r} is not on the PATH, which is {one_line(path)!r} here{advice}")
-    return found
+    return executable
 
 
 def _run_plugin(argv: Sequence[str], environment: Mapping[str, str]) -> _PluginOutput:

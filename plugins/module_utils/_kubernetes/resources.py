@@ -77,8 +77,8 @@ def peek_continue_token(body: bytes) -> str:
 
     The result is empty unless the token precedes the items, as it does in the API server's output (seen on 1.34).
     """
-    found = _LEADING_CONTINUE_TOKEN.match(body, 0, _PEEK_BYTES)
-    return found[1].decode() if found else ""
+    match = _LEADING_CONTINUE_TOKEN.match(body, 0, _PEEK_BYTES)
+    return match[1].decode() if match else ""
 
 
 def drop_unused_fields(decoded: dict[str, Any]) -> dict[str, Any]:

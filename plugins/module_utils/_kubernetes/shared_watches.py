@@ -217,6 +217,6 @@ async def watch_list(
 def _parse_equality_selector(selector: str) -> Mapping[str, str]:
     """Parse a selector of ``key=value`` terms into a mapping. Other terms or a repeated key give an empty mapping."""
     parts = selector.split(",")
-    found = [_LABEL.fullmatch(part.strip()) for part in parts]
-    selected = {label[1]: label[2] for label in found if label}
+    matches = [_LABEL.fullmatch(part.strip()) for part in parts]
+    selected = {label[1]: label[2] for label in matches if label}
     return selected if len(selected) == len(parts) else {}

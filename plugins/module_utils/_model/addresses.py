@@ -160,13 +160,13 @@ def nat64_prefixes(synthesized: Iterable[str]) -> list[Prefix]:
     :param synthesized: the AAAA records of ``ipv4only.arpa``, which has none of its own (RFC 7050 section 3).
     """
     numbers = [ip_of(text).number for text in synthesized]
-    found = {
+    prefixes = {
         Prefix(number >> (128 - length), length)
         for number in numbers
         for length in _PREFIX_LENGTHS
         if _extract_ipv4(number, length) in _IPV4_ONLY
     }
-    return sorted(found)
+    return sorted(prefixes)
 
 
 def _extract_ipv4(number: int, length: int) -> int:

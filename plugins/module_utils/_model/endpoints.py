@@ -53,9 +53,9 @@ def parse_endpoint(text: str) -> Endpoint:
     if re.search(r"[/?#]", rest):
         raise ValueError("has a path, a query or a fragment")
     host, port, is_v6 = rest, None, ":" in rest
-    if found := _WITH_PORT.fullmatch(rest):
-        is_v6 = found["v6"] is not None
-        host, port = found.group("v6", "v6_port") if is_v6 else found.group("host", "port")
+    if match := _WITH_PORT.fullmatch(rest):
+        is_v6 = match["v6"] is not None
+        host, port = match.group("v6", "v6_port") if is_v6 else match.group("host", "port")
     elif is_url and is_v6:
         raise ValueError("has several colons: write an IPv6 address in brackets")
     if not (_is_ipv6(host) if is_v6 else _HOST.fullmatch(host)):

@@ -25,8 +25,8 @@ def islands(views: Mapping[str, View], among: Collection[str]) -> tuple[tuple[st
             known = {id(island_of[name]): island_of[name] for name in island if name in island_of}
             island.update(*known.values())
             island_of.update(dict.fromkeys(island, island))
-    found = {id(island): island for island in island_of.values()}
-    return tuple(sorted((tuple(sorted(island)) for island in found.values()), key=lambda one: (-len(one), one)))
+    distinct = {id(island): island for island in island_of.values()}
+    return tuple(sorted((tuple(sorted(island)) for island in distinct.values()), key=lambda one: (-len(one), one)))
 
 
 def _reachable_from(start: str, views: Mapping[str, View], counted: frozenset[str]) -> set[str]:

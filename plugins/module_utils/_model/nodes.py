@@ -54,8 +54,8 @@ class Node(NamedTuple):
 
     def as_dict(self) -> dict[str, Any]:
         """Return the node as users see it. The details of its port are left out unless they are set."""
-        found = {**self._asdict(), "attributes": dict(self.attributes)}
-        return {key: value for key, value in found.items() if value or key not in PORT_DETAILS}
+        fields = {**self._asdict(), "attributes": dict(self.attributes)}
+        return {key: value for key, value in fields.items() if value or key not in PORT_DETAILS}
 
 
 class SourceAnswer(NamedTuple):

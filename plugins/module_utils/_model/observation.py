@@ -126,13 +126,13 @@ class Observation:
         This applies to systems in which each member lists all others. A member with an empty list is ignored, because
         it has no list yet or has lost it. Two members that do not list each other have never met and do not disagree.
         """
-        parted: dict[str, str] = {}
+        disagreements: dict[str, str] = {}
         listing = sorted(name for name, view in self.views.items() if view.peers and not view.stopping)
         for one, other in combinations(listing, 2):
             if self._disagree(self.views[one], self.views[other]):
-                parted.setdefault(one, other)
-                parted.setdefault(other, one)
-        return parted
+                disagreements.setdefault(one, other)
+                disagreements.setdefault(other, one)
+        return disagreements
 
     @cached_property
     def disagreement(self) -> Optional[str]:

@@ -47,15 +47,15 @@ def did_you_mean(name: str, known: Iterable[str], prefix: str = "") -> str:
 
     :param prefix: the text to put before the suggested name.
     """
-    meant = closest_name(name, known)
-    return f"; did you mean {prefix}{meant}?" if meant else ""
+    suggestion = closest_name(name, known)
+    return f"; did you mean {prefix}{suggestion}?" if suggestion else ""
 
 
 def unknown_options(
-    spec: Mapping[str, Mapping[str, Any]], given: Mapping[str, Any], prefix: str = ""
+    spec: Mapping[str, Mapping[str, Any]], supplied: Mapping[str, Any], prefix: str = ""
 ) -> Iterator[tuple[str, str]]:
     """Yield each given option that the argument spec lacks, with its :func:`did_you_mean` hint."""
-    for key, value in given.items():
+    for key, value in supplied.items():
         if key not in spec:
             yield f"{prefix}{key}", did_you_mean(str(key), spec, prefix)
         elif "options" in spec[key] and isinstance(value, Mapping):

@@ -118,5 +118,5 @@ def _merge_discoveries(discoveries: Sequence[Discovery], first_only: str, then_o
         "the answers are consistent"
     )
     last = discoveries[-1]
-    found = Discovery.partial(newest_first, [reason], last.authoritative)
-    return replace(found, samples=True, ttl=last.ttl, answers=last.answers)
+    merged = Discovery.partial(newest_first, [reason], last.authoritative)
+    return replace(merged, samples=True, ttl=last.ttl, answers=last.answers)

@@ -49,13 +49,13 @@ def plan(
     staying = members.union(observation.member_table.by_name if observation.member_table else ()) - leaving
     connects = _connect_actions(discovery, observation, policy, rules, staying)
     linked = refuse_harmful_connects(connects, observation, rules)
-    doubts = (
+    blockers = (
         *filter(None, [gates.new_cluster]),
-        *_blockers(discovery, observation, policy),
+        *_prune_blockers(discovery, observation, policy),
         *reasons_not_whole(observation, rules),
     )
     actions = tuple(rules.with_operations(map(gates.check, (*prunes, *linked)), observation))
-    return Plan(actions, islands(observation.views, members), doubts, rules.stages)
+    return Plan(actions, islands(observation.views, members), blockers, rules.stages)
 
 
 def _connect_actions(
@@ -90,7 +90,7 @@ def _connect_actions(
     yield from rules.additions(discovery, observation, frozenset(wanted), staying)
 
 
-def _blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
+def _prune_blockers(discovery: Discovery, observation: Observation, policy: Policy) -> Iterator[str]:
     if observation.member_table and observation.member_table.blocker:
         yield observation.member_table.blocker
     if observation.member_table and observation.member_table.in_progress:

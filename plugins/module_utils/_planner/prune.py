@@ -57,7 +57,7 @@ def prune_actions(
         too_few = {}
     polls = [one for one in (*earlier, discovery) if one.status != COMPLETE or one.nodes or policy.allow_empty]
     confirmed = [name for name, _why in candidates if _count_confirmations(name, polls) >= policy.confirmations]
-    going = frozenset(confirmed).difference(name for name, verdict in candidates if verdict or name in too_few)
+    leaving = frozenset(confirmed).difference(name for name, verdict in candidates if verdict or name in too_few)
     why = f"the source does not list the member{_DELETE_DATABASE_ADVICE if rules.comes_back else ''}"
     for name, verdict in candidates:
         if name in too_few:
@@ -66,13 +66,13 @@ def prune_actions(
             yield _refuse_prune(name, *limit_refusal)
         elif verdict:
             yield verdict
-        elif name not in going:
+        elif name not in leaving:
             needed = f"the member must be absent from {policy.confirmations} complete discoveries in a row"
             yield _refuse_prune(
                 name, Reason.UNCONFIRMED, f"{needed} (policy.confirmations). A converge run performs them"
             )
         else:
-            yield from rules.removals(name, going, observation, why)
+            yield from rules.removals(name, leaving, observation, why)
 
 
 def undesired_members(discovery: Discovery, observation: Observation) -> frozenset[str]:
@@ -288,14 +288,14 @@ def _refused_by_limits(
         )
     members = undesired_members(discovery, observation) | (discovery.names & observation.members)
     in_scope = frozenset(name for name in members if policy.in_scope(*observation.names_of(name)))
-    going = frozenset(candidates) | recently_pruned
+    leaving = frozenset(candidates) | recently_pruned
     limit = policy.prune_limit(len(in_scope | recently_pruned))
-    if len(going) > limit:
+    if len(leaving) > limit:
         within = f" (including {len(recently_pruned)} pruned in the last {format_minutes(PRUNE_WINDOW)})"
         recent = within if recently_pruned else ""
         wait = "wait for the earlier prunes to expire, or " if recently_pruned else ""
         return Reason.MAX_PRUNE, (
-            f"{len(going)} would be pruned{recent}, but policy.max_prune {policy.max_prune} allows {limit}. "
+            f"{len(leaving)} would be pruned{recent}, but policy.max_prune {policy.max_prune} allows {limit}. "
             f"If the source is correct, {wait}raise policy.max_prune"
         )
     left = len(members - frozenset(candidates) - (observation.down - frozenset(observation.views)))
@@ -342,8 +342,8 @@ def _names_answered_as(discovery: Discovery, observation: Observation) -> frozen
 
     An example is another spelling of the same IP address.
     """
-    found = (observation.unreachable.get(node.name) for node in discovery.nodes)
-    return frozenset(why.answers_as for why in found if why and why.answers_as)
+    failures = (observation.unreachable.get(node.name) for node in discovery.nodes)
+    return frozenset(why.answers_as for why in failures if why and why.answers_as)
 
 
 def _listed_spelling_of(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:

@@ -51,17 +51,17 @@ class Executor:
                     record.warn(f"the topology was paused during this round: {paused}")
                     break
                 if self._driver.rules.guarded:
-                    stage = self._guard(planned, await observe(), record)
+                    stage = self._still_allowed_actions(planned, await observe(), record)
             if not stage:
                 continue
             if not self._store_intent(stage, record):
                 break
-            outcomes.update(await self._perform(stage, desired, record))
+            outcomes.update(await self._perform_stage(stage, desired, record))
             if pending_nodes(outcomes):
                 break
         return outcomes
 
-    def _guard(self, stage: Stage, observation: Observation, record: RunRecord) -> Stage:
+    def _still_allowed_actions(self, stage: Stage, observation: Observation, record: RunRecord) -> Stage:
         """Return the actions that the rules still allow after the earlier stages."""
         held_back = self._driver.rules.guard(stage, observation)
         for action, obstacle in held_back.items():
@@ -86,7 +86,7 @@ class Executor:
             return False
         return True
 
-    async def _perform(self, stage: Stage, desired: Sequence[Node], record: RunRecord) -> Outcomes:
+    async def _perform_stage(self, stage: Stage, desired: Sequence[Node], record: RunRecord) -> Outcomes:
         """Have the driver perform a stage. If the run is interrupted, what the driver finished is still recorded."""
         reported: dict[Action, Outcome] = {}
         now = asyncio.get_running_loop().time

@@ -165,7 +165,7 @@ class Reconciler:
         self._state.store.retry_file()
         self._state.lock.mark()
         with self.record.timed("discover"):
-            discovery = await self._poll(0, 0.0)
+            discovery = await self._query_source(0, 0.0)
         if discovery.status == FAILED:
             self.record.discovery = discovery
             raise RoundAborted(f"discovery failed, {self.record.changed_clause}: {'; '.join(discovery.reasons)}")
@@ -173,7 +173,7 @@ class Reconciler:
         self._nodes = discovery.nodes or self._nodes
         return discovery
 
-    async def _poll(self, attempt: int, delay: float) -> Discovery:
+    async def _query_source(self, attempt: int, delay: float) -> Discovery:
         with log_duration(f"confirming discovery {attempt}, with a delay of {delay:g} s," if attempt else "discover"):
             discovery = await self._poll_source(attempt, delay)
         log_discovery(discovery)
@@ -254,7 +254,7 @@ class Reconciler:
         delay, waited, caches = self._confirmation_interval, 0.0, self._state.absence.caches
         with self.record.timed("confirm"):
             while len(counted) < self._policy.confirmations:
-                latest = await self._poll(len(discoveries), delay)
+                latest = await self._query_source(len(discoveries), delay)
                 if latest.status != COMPLETE:
                     self.record.warn(
                         "nothing is pruned, because the confirming discovery was not complete: "

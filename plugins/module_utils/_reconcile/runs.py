@@ -46,28 +46,28 @@ def inspect(
             plan = record.feasible_plan if node else None
             if node and plan and record.discovery:
                 phases = reconciler.driver.phases
-                sight = RunSnapshot(topology.source.strategy, phases, record.discovery, record.observation, plan)
-                explanation["story"] = explain_node(node, sight, await _resolve_node_addresses(node, sight))
+                snapshot = RunSnapshot(topology.source.strategy, phases, record.discovery, record.observation, plan)
+                explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
     return run(
         topology, record, work, lambda: ModuleResult({**record.info_result(), **explanation}, record.warnings), state
     )
 
 
-async def _resolve_node_addresses(node: str, sight: RunSnapshot) -> Mapping[str, str]:
+async def _resolve_node_addresses(node: str, snapshot: RunSnapshot) -> Mapping[str, str]:
     """Return the addresses of the node, if the source gives a host name for it."""
-    names = matching_nodes(node, sight.discovery, sight.observation)
+    names = matching_nodes(node, snapshot.discovery, snapshot.observation)
     if len(names) != 1:
         return {}
     name = names[0]
-    host = next((one.address for one in sight.discovery.nodes if one.name == name), None) or name.partition("@")[2]
+    host = next((one.address for one in snapshot.discovery.nodes if one.name == name), None) or name.partition("@")[2]
     if not host or parse_ip_literal(host):
         return {}
     try:
-        found = await resolve_host(host, asyncio.get_running_loop().time() + _RESOLVER_TIMEOUT, UnreachableError)
+        addresses = await resolve_host(host, asyncio.get_running_loop().time() + _RESOLVER_TIMEOUT, UnreachableError)
     except UnreachableError:
         return {name: "not resolvable from the controller"}
-    return {name: ", ".join(dict.fromkeys(address.ip for address in found))}
+    return {name: ", ".join(dict.fromkeys(address.ip for address in addresses))}
 
 
 def converge(
@@ -107,15 +107,15 @@ def run_with_fail_on(words: Collection[str], run: Callable[[], ModuleResult]) ->
     """
     words = fail_on_of(words)
     returned = run()
-    found = [word for word in returned.values["verdict_reasons"] if word in words]
+    matched = [word for word in returned.values["verdict_reasons"] if word in words]
     if BUSY in words and returned.values.get("busy"):
         problem = f"fail_on: {returned.values['busy']}"
-        raise RoundError(problem, {**returned.values, "failed_on": [*found, BUSY]}, returned.warnings)
-    if found:
+        raise RoundError(problem, {**returned.values, "failed_on": [*matched, BUSY]}, returned.warnings)
+    if matched:
         problem = f"fail_on: the verdict is {returned.values['verdict']}"
-        if returned.values["verdict"] not in found:
-            problem += f", and {' and '.join(found)} also applies"
-        raise RoundError(problem, {**returned.values, "failed_on": found}, returned.warnings)
+        if returned.values["verdict"] not in matched:
+            problem += f", and {' and '.join(matched)} also applies"
+        raise RoundError(problem, {**returned.values, "failed_on": matched}, returned.warnings)
     return returned
 
 

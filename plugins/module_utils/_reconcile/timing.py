@@ -91,7 +91,7 @@ async def wait_until_due(changed: asyncio.Event, began: float, due: float) -> fl
     return due
 
 
-def loop_timing_of(source: Source, params: Mapping[str, Any]) -> LoopTiming:
+def parse_loop_timing(source: Source, params: Mapping[str, Any]) -> LoopTiming:
     """Parse the options ``duration``, ``interval`` and ``watch`` from a module's parameters.
 
     :raises OptionError: a value is out of range, or the strategy does not support it.
@@ -105,8 +105,8 @@ def loop_timing_of(source: Source, params: Mapping[str, Any]) -> LoopTiming:
     return LoopTiming(duration, interval, is_watchable and wanted is not False)
 
 
-def _parse_interval(source: Source, given: str) -> Optional[float]:
-    if str(given).strip().lower() == TTL:
+def _parse_interval(source: Source, text: str) -> Optional[float]:
+    if str(text).strip().lower() == TTL:
         if not options_of(source.strategy).has_ttl:
             raise OptionError(
                 "interval",
@@ -114,4 +114,4 @@ def _parse_interval(source: Source, given: str) -> Optional[float]:
                 "30s",
             )
         return None
-    return duration_of("interval", given, _MIN_INTERVAL, _DAY)
+    return duration_of("interval", text, _MIN_INTERVAL, _DAY)

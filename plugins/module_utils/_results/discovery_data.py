@@ -54,13 +54,13 @@ def discovery_from_result(listing: Any, authoritative: bool = True) -> Discovery
     if not isinstance(listing["nodes"], (list, tuple)):
         raise ValueError("'nodes' is not a list")
     nodes = [_parse_node(node) for node in listing["nodes"]]
-    found = (
+    discovery = (
         Discovery.complete(nodes, authoritative)
         if status == COMPLETE
         else Discovery.partial(nodes, reasons, authoritative)
     )
     return replace(
-        found,
+        discovery,
         answers=tuple(_parse_source_answer(answer) for answer in _parse_list(listing, "answers")),
         still_running=frozenset(_parse_strings(listing, "still_running")),
         notes=_parse_strings(listing, "notes"),
@@ -68,20 +68,20 @@ def discovery_from_result(listing: Any, authoritative: bool = True) -> Discovery
 
 
 def _parse_list(listing: Mapping[str, Any], key: str) -> List[Any]:
-    given = listing.get(key)
-    if given is None:
+    values = listing.get(key)
+    if values is None:
         return []
-    if not isinstance(given, (list, tuple)) or len(given) > _MAX_ENTRIES:
+    if not isinstance(values, (list, tuple)) or len(values) > _MAX_ENTRIES:
         raise ValueError(f"{key!r} is not a list of at most {_MAX_ENTRIES} entries")
-    return list(given)
+    return list(values)
 
 
 def _parse_strings(listing: Mapping[str, Any], key: str) -> Tuple[str, ...]:
-    given = _parse_list(listing, key)
-    for text in given:
+    values = _parse_list(listing, key)
+    for text in values:
         if not isinstance(text, str) or not text:
             raise ValueError(f"{key!r}: {text!r} is not a non-empty string")
-    return tuple(str(text) for text in given)
+    return tuple(str(text) for text in values)
 
 
 def _parse_source_answer(answer: Any) -> SourceAnswer:

@@ -70,9 +70,9 @@ def matching_nodes(query: str, discovery: Discovery, observation: Observation) -
     if query in names:
         return (query,)
     for matcher in matchers:
-        found = tuple(name for name in names if key in map(normalize_host, filter(None, matcher(name))))
-        if found:
-            return found
+        matches = tuple(name for name in names if key in map(normalize_host, filter(None, matcher(name))))
+        if matches:
+            return matches
     return ()
 
 
@@ -82,15 +82,15 @@ def unknown_node_message(query: str, names: Iterable[str]) -> str:
     return f"neither the source nor any member lists {query!r}" + (f"; did you mean {near}?" if near else "")
 
 
-def explain_node(query: str, sight: RunSnapshot, resolved: Mapping[str, str]) -> NodeExplanation:
+def explain_node(query: str, snapshot: RunSnapshot, resolved: Mapping[str, str]) -> NodeExplanation:
     """Build the explanation of one node, which is the result key ``story``.
 
     :param query: see :func:`matching_nodes`.
     :param resolved: the addresses of each node for which the source gives a host name.
     """
-    names = matching_nodes(query, sight.discovery, sight.observation)
+    names = matching_nodes(query, snapshot.discovery, snapshot.observation)
     if len(names) == 1:
-        lines = list(_explanation_lines(names[0], sight, resolved.get(names[0])))
+        lines = list(_explanation_lines(names[0], snapshot, resolved.get(names[0])))
     elif names:
         lines = [
             _explanation_line(
@@ -98,7 +98,7 @@ def explain_node(query: str, sight: RunSnapshot, resolved: Mapping[str, str]) ->
             )
         ]
     else:
-        known = {*sight.discovery.names, *sight.observation.members}
+        known = {*snapshot.discovery.names, *snapshot.observation.members}
         lines = [
             _explanation_line("node", unknown_node_message(query, known), False),
             *_advice_lines(("if the node belongs in the cluster, add it to the source", STRATEGIES)),
@@ -106,9 +106,9 @@ def explain_node(query: str, sight: RunSnapshot, resolved: Mapping[str, str]) ->
     return {"nodes": list(names), "lines": lines}
 
 
-def _explanation_lines(name: str, sight: RunSnapshot, resolved: Optional[str]) -> Iterator[ExplanationLine]:
-    observed, plan = sight.observation, sight.plan
-    node = next((one for one in sight.discovery.nodes if one.name == name), None)
+def _explanation_lines(name: str, snapshot: RunSnapshot, resolved: Optional[str]) -> Iterator[ExplanationLine]:
+    observed, plan = snapshot.observation, snapshot.plan
+    node = next((one for one in snapshot.discovery.nodes if one.name == name), None)
     why = observed.unreachable.get(name)
     is_in_cluster = bool(plan.islands) and name in plan.islands[0]
     entry = observed.member_table.by_name.get(name) if observed.member_table else None
@@ -116,29 +116,29 @@ def _explanation_lines(name: str, sight: RunSnapshot, resolved: Optional[str]) -
         yield _explanation_line("node", f"{name} is in the member list but {_STATE_DESCRIPTIONS[entry.state]}", False)
     else:
         yield _explanation_line("node", f"{name} is {'' if is_in_cluster else 'not '}in the cluster", is_in_cluster)
-    yield _discovery_line(name, node, sight)
+    yield _discovery_line(name, node, snapshot)
     yield _explanation_line("address", " is ".join(filter(None, (_display_address(name, node), resolved))), None)
-    yield from _phase_lines(name, sight.phases, observed)
+    yield from _phase_lines(name, snapshot.phases, observed)
     yield from _peer_lines(name, observed)
     planned = [action for action in plan.actions if name in (action.node, action.observer)]
     own = [action for action in planned if action.node == name] or planned
     yield _explanation_line(
         "plan", _describe_plan(name, own) if own or not why else "nothing until the node responds", not own and not why
     )
-    yield from _advice_lines(_choose_advice(node is not None, why, own, sight.phases))
+    yield from _advice_lines(_choose_advice(node is not None, why, own, snapshot.phases))
 
 
-def _discovery_line(name: str, node: Optional[Node], sight: RunSnapshot) -> ExplanationLine:
-    discovery = sight.discovery
+def _discovery_line(name: str, node: Optional[Node], snapshot: RunSnapshot) -> ExplanationLine:
+    discovery = snapshot.discovery
     if node:
         record = [f"{key} {value}" for key, value in node.attributes.items() if _is_worth_showing(key, value)]
         queries = sorted({f"{answer.question} of {answer.server}" for answer in discovery.answers})
         where = ", ".join([*record[:_MAX_ATTRIBUTES], *(queries[:2])])
         return _explanation_line(
-            "discovery", f"{sight.strategy} lists it, {node.state}" + (f": {where}" if where else ""), True
+            "discovery", f"{snapshot.strategy} lists it, {node.state}" + (f": {where}" if where else ""), True
         )
-    text = f"{sight.strategy} does not list it"
-    others = [other for other, why in sight.observation.unreachable.items() if why.answers_as == name]
+    text = f"{snapshot.strategy} does not list it"
+    others = [other for other, why in snapshot.observation.unreachable.items() if why.answers_as == name]
     if others:
         text += f", but lists {abbreviate_names(others)}, which answers under this name"
     if discovery.status != COMPLETE:

@@ -128,7 +128,7 @@ class RunRecord:
         self.discovery, self.observation, self._plan, self._rules = discovery, observation, plan, rules
         self.events.record_observation(discovery.names, observation, plan)
         if self._before is None:
-            self._before = self._picture(observation)
+            self._before = self._draw_diagram(observation)
         if self._verdict_before is None:
             self._verdict_before = self.verdict
 
@@ -180,11 +180,11 @@ class RunRecord:
         self.events.record_outcomes(outcomes)
         stage = self._steps[-1]["stage"] + 1 if self._steps else 1
         for action, outcome in outcomes.items():
-            self._steps.append(_step(stage, action, outcome))
+            self._steps.append(_step_result(stage, action, outcome))
             if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change):
                 self._record_change(action)
             if not isinstance(outcome, Done):
-                self.warn(_unfinished(action, outcome))
+                self.warn(_unfinished_action_warning(action, outcome))
         self._under_way |= any(not isinstance(outcome, (Done, Failed)) for outcome in outcomes.values())
 
     def _record_change(self, action: Action) -> None:
@@ -231,10 +231,10 @@ class RunRecord:
 
     def unreachable_text(self) -> str:
         return "; ".join(
-            f"{abbreviate_names(names)}: {reason}" for names, reason in group_by_cause(self._unreachable())
+            f"{abbreviate_names(names)}: {reason}" for names, reason in group_by_cause(self._unreachable_reasons())
         )
 
-    def _unreachable(self) -> dict[str, str]:
+    def _unreachable_reasons(self) -> dict[str, str]:
         return {name: why.reason for name, why in sorted(self.observation.unreachable.items())}
 
     def info_result(self) -> InfoResult:
@@ -266,13 +266,13 @@ class RunRecord:
         return {
             "changed": bool(actions.connects or actions.prunes or self._has_partial_change),
             **self._common_result(plan),
-            "connected": [_link(action) for action in actions.connects],
-            "pruned": [_link(action) for action in actions.prunes],
+            "connected": [_link_result(action) for action in actions.connects],
+            "pruned": [_link_result(action) for action in actions.prunes],
             "steps": _planned_steps(self._predicted) if self._predicted else list(self._steps),
             "events": [] if self._check_mode else [*self.events.all(), *self._changes_of_verdict()],
-            "busy": self._busy,
+            "busy": self._lock_held_message,
             "rounds": self.rounds,
-            "diff": self._diff(),
+            "diff": self._diff_result(),
         }
 
     @property
@@ -286,7 +286,7 @@ class RunRecord:
         texts += plan.blockers
         texts += discovery.notes
         texts += [table.note for table in [self.observation.member_table] if table and table.note]
-        texts += node_warnings(refusal_causes(plan), self._unreachable())
+        texts += node_warnings(refusal_causes(plan), self._unreachable_reasons())
         return [f"topology {self._topology!r}: {text}" for text in texts]
 
     @property
@@ -325,7 +325,7 @@ class RunRecord:
             yield changed
 
     @property
-    def _busy(self) -> Optional[str]:
+    def _lock_held_message(self) -> Optional[str]:
         """The message for a run that changed nothing because another run held the lock. None for an inspection."""
         if not (self.rounds and self.lock_holder):
             return None
@@ -339,10 +339,10 @@ class RunRecord:
             "verdict_reasons": list(self.verdicts),
             "converged": self._plan is not None and plan.converged and not self._under_way,
             "status": discovery.status,
-            "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [self._busy])],
+            "reasons": [*discovery.reasons, *plan.blockers, *filter(None, [self._lock_held_message])],
             "desired": sorted(discovery.names),
             "members": list(self.members),
-            "views": self._views(),
+            "views": self._views_result(),
             "islands": [list(island) for island in plan.islands],
             "refused": [
                 {
@@ -354,14 +354,14 @@ class RunRecord:
                 for action in plan.refusals
             ],
             "refusal_causes": refusal_causes(plan),
-            "unreachable_nodes": self._unreachable(),
+            "unreachable_nodes": self._unreachable_reasons(),
             "timings": {
                 **{phase: round(seconds, 3) for phase, seconds in self._timings.items()},
                 "total": round(time.monotonic() - self._start, 3),
             },
-            "picture": self._picture(self.observation),
+            "picture": self._draw_diagram(self.observation),
             "keeps_table": self._keeps_table,
-            "table": _table(self.observation.member_table),
+            "table": _table_result(self.observation.member_table),
             "memory": self.state_summary,
         }
 
@@ -369,7 +369,7 @@ class RunRecord:
     def _keeps_table(self) -> bool:
         return bool(self._rules and self._rules.keeps_table)
 
-    def _views(self) -> dict[str, list[str]]:
+    def _views_result(self) -> dict[str, list[str]]:
         views = self.observation.views
         chosen = sorted(views)
         if len(views) > MAX_FULL_VIEWS and not self._full:
@@ -377,21 +377,21 @@ class RunRecord:
             chosen = [name for name in chosen if views[name].peers != all_members - {name}]
         return {name: sorted(views[name].peers) for name in chosen}
 
-    def _picture(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
+    def _draw_diagram(self, observation: Observation, predicted: Optional[Plan] = None) -> list[str]:
         desired = self.discovery.names if self.discovery else frozenset()
         if self._keeps_table:
             return table_diagram(self._topology, desired, observation, predicted or Plan())
         return mesh_diagram(self._topology, desired, observation)
 
-    def _diff(self) -> Diff:
+    def _diff_result(self) -> Diff:
         after = self.observation
         if self._predicted and self._rules and not self._keeps_table:
             after = self._rules.predict(self._predicted, after)
         return {
             "before_header": self._topology,
             "after_header": self._topology,
-            "before": _text(self._before or []),
-            "after": _text(self._picture(after, self._predicted)),
+            "before": _join_lines(self._before or []),
+            "after": _join_lines(self._draw_diagram(after, self._predicted)),
         }
 
 
@@ -407,12 +407,12 @@ def without_impossible_connects(plan: Plan, observation: Observation) -> Plan:
 
 
 def _planned_steps(plan: Plan) -> list[Step]:
-    return [_step(number, action) for number, stage in enumerate(plan.stages, start=1) for action in stage][
+    return [_step_result(number, action) for number, stage in enumerate(plan.stages, start=1) for action in stage][
         :MAX_ENTRIES
     ]
 
 
-def _step(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step:
+def _step_result(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step:
     return {
         "stage": stage,
         "verb": action.kind,
@@ -425,7 +425,7 @@ def _step(stage: int, action: Action, outcome: Optional[Outcome] = None) -> Step
     }
 
 
-def _unfinished(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str:
+def _unfinished_action_warning(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str:
     """Return the warning for an action that is not done."""
     verb = verb_of(action.kind, action.operation).infinitive
     if isinstance(outcome, Failed):
@@ -438,7 +438,7 @@ def _unfinished(action: Action, outcome: Union[Failed, Pending, Unknown]) -> str
     return f"the outcome of {what} is unknown, so nothing more is changed in this run: {outcome.reason}"
 
 
-def _table(table: Optional[MemberTable]) -> Optional[TableResult]:
+def _table_result(table: Optional[MemberTable]) -> Optional[TableResult]:
     if not table:
         return None
     return {
@@ -447,7 +447,7 @@ def _table(table: Optional[MemberTable]) -> Optional[TableResult]:
         "quorum": table.quorum,
         "tolerance": table.tolerance,
         "shards": _shards(table.shards) if table.shards else None,
-        "members": [_member(entry, table) for entry in table.entries],
+        "members": [_member_result(entry, table) for entry in table.entries],
     }
 
 
@@ -465,7 +465,7 @@ def _shards(shards: ShardMap) -> list[ShardResult]:
     return sorted(found, key=lambda shard: shard["slots"])
 
 
-def _member(entry: Entry, table: MemberTable) -> MemberResult:
+def _member_result(entry: Entry, table: MemberTable) -> MemberResult:
     details = table.details.get(entry.name, Details())
     return {
         "name": entry.name,
@@ -485,9 +485,9 @@ def _member(entry: Entry, table: MemberTable) -> MemberResult:
     }
 
 
-def _link(action: Action) -> Link:
+def _link_result(action: Action) -> Link:
     return {"observer": action.observer, "node": action.node}
 
 
-def _text(lines: list[str]) -> str:
+def _join_lines(lines: list[str]) -> str:
     return "".join(f"{line}\n" for line in lines)

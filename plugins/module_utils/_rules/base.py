@@ -10,7 +10,7 @@ The planner and the executor use the rules like this::
 
     rules = driver.rules                                       # such as Transitive(reversible=True)
     rules.additions(discovery, observation, wanted, staying)   # connects and their refusals
-    rules.removals("app@10.0.0.3", going, observation, why)    # the calls that remove one member
+    rules.removals("app@10.0.0.3", leaving, observation, why)  # the calls that remove one member
     rules.stages(actions)                                      # the actions in execution order
     rules.guard(stage, observation)                            # the actions to cancel just before a stage
     rules.predict(plan, observation)                           # the views after the plan
@@ -128,17 +128,17 @@ class Rules:
             if obstacle:
                 yield refuse_connect(node, *obstacle)
 
-    def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
         """Yield the calls that remove an undesired member.
 
-        :param going: all members that the plan removes.
+        :param leaving: all members that the plan removes.
         """
         if self.leaves_itself and name in observation.alive:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, name, detail=detail)
             return
         listing = [one for one, view in sorted(observation.views.items()) if name in view.peers and one != name]
         # Make the call on a member that is also being removed only if no other member is available.
-        observers = [one for one in listing if one not in going] or listing
+        observers = [one for one in listing if one not in leaving] or listing
         for observer in _one_per_island(observers, observation) if self.spreads else observers:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, observer, detail=detail)
 
@@ -175,11 +175,11 @@ class Rules:
 
     def _views_after_auto_connect(self, views: Mapping[str, View], gone: frozenset[str]) -> Mapping[str, View]:
         """Return the views after each island has become a full mesh, which most systems do by themselves."""
-        found = dict(views)
+        predicted = dict(views)
         for island in islands(views, Observation(views).members):
             for name in views.keys() & frozenset(island):
-                found[name] = _view_with_links(views[name], views[name].linked.union(island) - {name}, gone)
-        return found
+                predicted[name] = _view_with_links(views[name], views[name].linked.union(island) - {name}, gone)
+        return predicted
 
 
 def _view_with_links(view: View, linked: AbstractSet[str], gone: frozenset[str]) -> View:

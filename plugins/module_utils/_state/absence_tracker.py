@@ -81,13 +81,13 @@ class AbsenceTracker:
     def evidence(self, claimed: Mapping[str, str]) -> Absence:
         """Return what the polls so far prove, together with the claims of other topologies, for the planner."""
         store, now = self._store, self._store.clock()
-        found = replace(
+        absence = replace(
             self._absence_counter(store.state).absence(now.seconds), claimed=claimed, known=store.state.known
         )
         if store.file:
-            return replace(found, clock=lambda ago: format_utc(now.wall - ago))
+            return replace(absence, clock=lambda ago: format_utc(now.wall - ago))
         problem = f"the removal cannot be recorded, so it waits until this problem is fixed: {store.file_problem}"
-        return replace(found, state_problem=problem if store.file_problem else "")
+        return replace(absence, state_problem=problem if store.file_problem else "")
 
     def missing_since(self, members: Sequence[str]) -> dict[str, str]:
         now, missing = self._store.clock(), self._store.state.polls.missing

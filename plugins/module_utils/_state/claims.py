@@ -199,8 +199,8 @@ class _ClaimIndex:
     def claimants(self, directory: str) -> Optional[dict[str, set[str]]]:
         with self._lock:
             if directory not in self._read or time.monotonic() - self._read[directory][0] > _INDEX_LIFETIME:
-                found = _read_claimants(directory)
-                self._read[directory] = (time.monotonic(), found)
+                index = _read_claimants(directory)
+                self._read[directory] = (time.monotonic(), index)
             return self._read[directory][1]
 
     def close(self) -> None:

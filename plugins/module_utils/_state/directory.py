@@ -30,24 +30,26 @@ class StateError(ClusterError):
     """The state directory cannot be used."""
 
 
-def topology_directory(given: Optional[str], topology: Topology) -> Optional[str]:
+def topology_directory(configured: Optional[str], topology: Topology) -> Optional[str]:
     """Return the topology's subdirectory, named after the topology and a digest of its source, driver and scope.
 
-    :param given: the option ``memory``. None selects the directory from the environment, or one in Ansible's home.
+    :param configured: the option ``memory``. None selects the directory from the environment, or one in Ansible's home.
     :returns: None if no state is stored: the option is false, or it is unset and the topology has no name.
     :raises StateError: the option is not an absolute path.
     """
-    if given is None:
+    if configured is None:
         if topology.name == _UNNAMED:
             return None
-        given = os.environ.get(_ENVIRONMENT_VARIABLE) or os.path.join(
+        configured = os.environ.get(_ENVIRONMENT_VARIABLE) or os.path.join(
             os.environ.get("ANSIBLE_HOME") or "~/.ansible", _DIRECTORY_NAME
         )
-    elif given.strip().lower() in _DISABLED_VALUES:
+    elif configured.strip().lower() in _DISABLED_VALUES:
         return None
-    path = os.path.expandvars(os.path.expanduser(given))
+    path = os.path.expandvars(os.path.expanduser(configured))
     if not os.path.isabs(path):
-        raise StateError(f"state directory {given!r} (option memory) is not an absolute path. Start it with / or ~")
+        raise StateError(
+            f"state directory {configured!r} (option memory) is not an absolute path. Start it with / or ~"
+        )
     return os.path.join(path, f"{_UNSAFE_CHARACTERS.sub('_', topology.name)[:64]}-{_identity_digest(topology)}")
 
 
@@ -67,19 +69,19 @@ def create_directory(folder: str) -> None:
     for path in (os.path.dirname(folder), folder):
         try:
             os.makedirs(path, 0o700, exist_ok=True)
-            found = os.lstat(path)
+            status = os.lstat(path)
         except FileExistsError:
             raise StateError(f"state directory {path} (option memory) is a file. Choose another path") from None
         except OSError as error:
             raise StateError(f"state directory {path} (option memory) cannot be created: {error.strerror}") from error
-        if stat.S_ISLNK(found.st_mode):
+        if stat.S_ISLNK(status.st_mode):
             raise StateError(f"state directory {path} (option memory) is a symbolic link. Use the link's target")
-        if found.st_uid != os.geteuid():
+        if status.st_uid != os.geteuid():
             raise StateError(
                 f"state directory {path} (option memory) belongs to another user. Use a subdirectory of it, or "
                 "another path"
             )
-        if found.st_mode & stat.S_IWOTH or (found.st_mode & stat.S_IWGRP and not _is_private_group(found.st_gid)):
+        if status.st_mode & stat.S_IWOTH or (status.st_mode & stat.S_IWGRP and not _is_private_group(status.st_gid)):
             raise StateError(
                 f"state directory {path} (option memory) is writable by other users. Run `chmod go-w "
                 f"{shlex.quote(path)}`"
@@ -94,11 +96,11 @@ def _is_private_group(group: int) -> bool:
     if group != os.getegid():
         return False
     try:
-        found = grp.getgrgid(group)
+        entry = grp.getgrgid(group)
     except KeyError:
         return True
     try:
         user = pwd.getpwuid(os.geteuid()).pw_name
     except KeyError:
         return False
-    return found.gr_name == user and not set(found.gr_mem) - {user}
+    return entry.gr_name == user and not set(entry.gr_mem) - {user}

@@ -95,10 +95,10 @@ class ClusterLock:
 def _last_acquired(path: str) -> int:
     """Return when a run last acquired the lock, or 0. The file is empty until the first run has acquired it."""
     try:
-        found = os.stat(path)
+        status = os.stat(path)
     except OSError:
         return 0
-    return found.st_mtime_ns if found.st_size else 0
+    return status.st_mtime_ns if status.st_size else 0
 
 
 def _describe_holder(holder: bytes) -> str:

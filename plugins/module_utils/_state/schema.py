@@ -202,20 +202,20 @@ def decode_state(content: bytes, now: Moment) -> State:
     :raises NewerError: a newer version of the collection wrote the file.
     """
     try:
-        found = json.loads(content)
-        version = _decode_number(found["version"])
+        stored = json.loads(content)
+        version = _decode_number(stored["version"])
     except (ValueError, TypeError, KeyError, RecursionError) as error:
         raise DamagedStateError(str(error)) from error
     if version > VERSION:
         raise NewerVersionError(f"version {version:g}")
     try:
-        return _decode_state(found, now)
+        return _decode_state(stored, now)
     except (ValueError, TypeError, KeyError, IndexError, AttributeError, OverflowError) as error:
         raise DamagedStateError(str(error)) from error
 
 
-def _decode_state(found: Mapping[str, Any], now: Moment) -> State:
-    saved = found["saved"]
+def _decode_state(stored: Mapping[str, Any], now: Moment) -> State:
+    saved = stored["saved"]
     passed = now.since(Moment(str(saved["boot"]), _decode_number(saved["monotonic"]), _decode_number(saved["time"])))
 
     def at(ago: Any) -> float:
@@ -224,51 +224,51 @@ def _decode_state(found: Mapping[str, Any], now: Moment) -> State:
     def times(entries: Mapping[str, Any]) -> dict[str, float]:
         return {str(name): at(ago) for name, ago in entries.items()}
 
-    verdict, pause, intent = found["verdict"], found["pause"], found.get("intent")
-    ran, changed = found.get("ran", found["looks"]["last"]), found.get("changed")
-    longest = [] if isinstance(found["longest"], dict) else found["longest"]  # earlier versions wrote an object
-    began = found.get("began")
+    verdict, pause, intent = stored["verdict"], stored["pause"], stored.get("intent")
+    ran, changed = stored.get("ran", stored["looks"]["last"]), stored.get("changed")
+    longest = [] if isinstance(stored["longest"], dict) else stored["longest"]  # earlier versions wrote an object
+    began = stored.get("began")
     return State(
-        str(found["topology"]),
-        _decode_polls(found["looks"], at),
+        str(stored["topology"]),
+        _decode_polls(stored["looks"], at),
         {one.question: one for one in _decode_answers(longest, at)},
-        {str(name): None if address is None else str(address) for name, address in found["nodes"].items()},
-        [str(name) for name in found["members"]],
-        times(found["pruned"]),
-        times(found["left"]),
+        {str(name): None if address is None else str(address) for name, address in stored["nodes"].items()},
+        [str(name) for name in stored["members"]],
+        times(stored["pruned"]),
+        times(stored["left"]),
         LastVerdict(str(verdict[0]), at(verdict[1])) if verdict else None,
         Pause(_decode_number(pause[0]), str(pause[1]), str(pause[2])) if pause else None,
         None if changed is None else at(changed),
         _decode_intent(intent, at) if intent else None,
-        frozenset(str(number) for number in found.get("ours", ())),
-        {str(number): str(name) for number, name in found.get("known", {}).items()},
+        frozenset(str(number) for number in stored.get("ours", ())),
+        {str(number): str(name) for number, name in stored.get("known", {}).items()},
         None if ran is None else at(ran),
         {
             str(name): Unlisted(int(polls), _decode_number(off))
-            for name, (polls, off) in found.get("unlisted", {}).items()
+            for name, (polls, off) in stored.get("unlisted", {}).items()
         },
         None if began is None else at(began),
-        _decode_cluster(found),
+        _decode_cluster(stored),
         {
             str(name): Maintenance(_decode_number(until), str(member_id), str(called), str(holder))
-            for name, (until, member_id, called, holder) in found.get("maintenance", {}).items()
+            for name, (until, member_id, called, holder) in stored.get("maintenance", {}).items()
         },
     )
 
 
-def _decode_cluster(found: Mapping[str, Any]) -> Optional[KnownCluster]:
+def _decode_cluster(stored: Mapping[str, Any]) -> Optional[KnownCluster]:
     """Older versions stored no cluster, but stored its members as ``known``. One member alone may be an empty node."""
-    members = found.get("known", {})
-    cluster = found.get("cluster", ("", members) if len(members) > 1 else None)
+    members = stored.get("known", {})
+    cluster = stored.get("cluster", ("", members) if len(members) > 1 else None)
     if cluster is None:
         return None
     cluster_id, members = cluster
     return KnownCluster(str(cluster_id), {str(member_id): str(name) for member_id, name in members.items()})
 
 
-def _decode_intent(found: Sequence[Any], at: Callable[[Any], float]) -> Intent:
+def _decode_intent(stored: Sequence[Any], at: Callable[[Any], float]) -> Intent:
     verb, node, asked, ago, asked_id, address = (
-        found if len(found) > 4 else (*found, "", "")
+        stored if len(stored) > 4 else (*stored, "", "")
     )  # older versions wrote 4 fields
     return Intent(str(verb), str(node), str(asked), at(ago), str(asked_id), str(address))
 
@@ -280,27 +280,27 @@ def _decode_number(value: Any) -> float:
     return float(value)
 
 
-def _decode_answers(found: Iterable[Any], at: Callable[[Any], float]) -> list[SourceAnswer]:
-    return [SourceAnswer(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in found]
+def _decode_answers(stored: Iterable[Any], at: Callable[[Any], float]) -> list[SourceAnswer]:
+    return [SourceAnswer(str(query), str(server), at(ago), _decode_number(ttl)) for query, server, ago, ttl in stored]
 
 
-def _decode_polls(found: Mapping[str, Any], at: Callable[[Any], float]) -> PollHistory:
-    all_names = [str(name) for name in found["nodes"]]
+def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> PollHistory:
+    all_names = [str(name) for name in stored["nodes"]]
 
     def without(indexes: Any) -> frozenset[str]:
         lacking = {all_names[index] for index in indexes}
         return frozenset(name for name in all_names if name not in lacking)
 
     return PollHistory(
-        _decode_number(found["counted"]),
-        None if found["last"] is None else at(found["last"]),
-        _decode_answers(found["answers"], at),
+        _decode_number(stored["counted"]),
+        None if stored["last"] is None else at(stored["last"]),
+        _decode_answers(stored["answers"], at),
         {
             str(name): MissingMember(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
-            for name, (counted_from, since, ran) in found["missing"].items()
+            for name, (counted_from, since, ran) in stored["missing"].items()
         },
-        [ListedNodes(at(ago), without(indexes)) for ago, indexes in found["without"]],
-        [Reappearance(str(name), at(since), at(back)) for name, since, back in found["returns"]],
-        None if found["sampled_until"] is None else at(found["sampled_until"]),
-        str(found["proof"]),
+        [ListedNodes(at(ago), without(indexes)) for ago, indexes in stored["without"]],
+        [Reappearance(str(name), at(since), at(back)) for name, since, back in stored["returns"]],
+        None if stored["sampled_until"] is None else at(stored["sampled_until"]),
+        str(stored["proof"]),
     )

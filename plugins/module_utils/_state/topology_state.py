@@ -85,18 +85,18 @@ class TopologyState:
 
     def take_problems(self) -> Sequence[str]:
         """Return the problems of this run. The next run of a loop retries the file and reports them again."""
-        found = list(self.problems)
+        problems = list(self.problems)
         if self._retries_file:
             self.problems.clear()
-        return found
+        return problems
 
 
 def open_state(
-    topology: Topology, given: Optional[str], lock_timeout: float = 0.0, backend: Backend = _DISK
+    topology: Topology, directory: Optional[str], lock_timeout: float = 0.0, backend: Backend = _DISK
 ) -> TopologyState:
     """Open the state in the directory that the option ``memory`` gives. An unusable directory is only a warning."""
     try:
-        state = TopologyState(topology, topology_directory(given, topology), lock_timeout, backend)
+        state = TopologyState(topology, topology_directory(directory, topology), lock_timeout, backend)
     except StateError as error:
         state = TopologyState(topology, backend=backend)
         state.warn(f"{error}. {_NO_STATE}")

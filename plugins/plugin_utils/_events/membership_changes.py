@@ -55,9 +55,9 @@ class MembershipDiff:
         if discovery.status == FAILED:
             return None if was_failing else self._build_event(DISCOVERY_FAILED)
         before = self._known
-        found = {node.name: node for node in discovery.nodes}
+        current = {node.name: node for node in discovery.nodes}
         can_remove_nodes = discovery.status == COMPLETE and not self.is_empty
-        self._known = found if can_remove_nodes else {**(before or {}), **found}
+        self._known = current if can_remove_nodes else {**(before or {}), **current}
         if before is None:
             return self._build_event(STARTED)
         differences = self._differences(before)

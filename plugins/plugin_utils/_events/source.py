@@ -22,7 +22,7 @@ from ...module_utils._kubernetes.watch import until_one_fails
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ...module_utils._model.options import Source
-from ...module_utils._reconcile.timing import Backoff, LoopTiming, loop_timing_of, wait_until_due
+from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing, wait_until_due
 from .._inventory.source_options import PluginError, discovery_from, masked_error, without_tags
 from .membership_changes import EMPTY_SOURCE_MESSAGE, MembershipDiff, SourceEvent
 from .restarting_watch import keep_watching
@@ -99,7 +99,7 @@ def _inline_sources(topologies: Mapping[str, Any]) -> list[Source]:
 
 def _parse_timing(source: Source, options: Mapping[str, Any]) -> EventTiming:
     try:
-        loop = loop_timing_of(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
+        loop = parse_loop_timing(source, {"duration": 0.0, "interval": options["interval"], "watch": options["watch"]})
     except ClusterError as error:
         raise PluginError(f"topology {source.topology!r}: {error}") from None
     return EventTiming(loop, options["pause"], options["repeat"])

@@ -46,11 +46,11 @@ def request_of(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode
     :raises TypeError: an argument has a type that cannot be passed to a module.
     :raises ValueError: the arguments do not fit the spec.
     """
-    given = _as_json(arguments)
-    validated = ArgumentSpecValidator(spec).validate(given)
+    plain_arguments = _as_json(arguments)
+    validated = ArgumentSpecValidator(spec).validate(plain_arguments)
     params = validated.validated_parameters
     # Validation can change a value's type, and turns a text such as "cookie=x" into a dictionary.
-    secrets = {str(value) for values in (given, params) for _path, value in secrets_in(spec, values)}
+    secrets = {str(value) for values in (plain_arguments, params) for _path, value in secrets_in(spec, values)}
     request = Request(params, check_mode, secrets, Display().verbosity)
     if validated.error_messages:
         raise ValueError(request.failure("; ".join(validated.error_messages) + unknown_option_hints(spec, arguments)))

@@ -18,7 +18,7 @@ from ...module_utils._config.values import duration_of
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._module import Request
 from ...module_utils._reconcile.runs import check_rounds
-from ...module_utils._reconcile.timing import Backoff, LoopTiming, loop_timing_of
+from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing
 from ...module_utils._results.events import run_event, with_time
 from ...module_utils._results.events_file import EventsFile
 
@@ -87,6 +87,6 @@ def _parse_timing_or_none(request: Request) -> LoopTiming | None:
     try:
         fail_on_of(request.params["fail_on"])
         check_rounds(request.params["max_rounds"])
-        return loop_timing_of(topology_of(request.params).source, request.params)
+        return parse_loop_timing(topology_of(request.params).source, request.params)
     except ClusterError:
         return None

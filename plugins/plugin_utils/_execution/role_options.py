@@ -43,9 +43,9 @@ class RoleOptions:
         self.loops = loop_seconds(self._option_value("duration")) > 0
 
     def has_hook_for(self, result: Mapping[str, Any]) -> bool:
-        happened = {event["event"] for event in result.get("events", ())}
-        happened |= {refusal["reason"] for refusal in result.get("refused", ())}
-        return any(HOOKS[name] in self._files for name in happened & HOOKS.keys())
+        event_names = {event["event"] for event in result.get("events", ())}
+        event_names |= {refusal["reason"] for refusal in result.get("refused", ())}
+        return any(HOOKS[name] in self._files for name in event_names & HOOKS.keys())
 
     def problem(self, needs_fork: bool) -> str | None:
         """Return one message that lists all invalid options, or None.
@@ -69,9 +69,9 @@ class RoleOptions:
             if "topology_facts" in self._variables:
                 yield f"facts: applies only with {_TASK_FILE_OPTIONS}, not with a driver"
             return
-        given = [option for option in _DRIVER_TASKS if option in self._files]
-        if missing := [option for option in _DRIVER_TASKS if option not in given]:
-            yield f"{' and '.join(missing)}: is required together with {' and '.join(given)}"
+        task_options = [option for option in _DRIVER_TASKS if option in self._files]
+        if missing := [option for option in _DRIVER_TASKS if option not in task_options]:
+            yield f"{' and '.join(missing)}: is required together with {' and '.join(task_options)}"
         if driver_options := [option for option in _DRIVER_OPTIONS if f"topology_{option}" in self._variables]:
             yield f"{', '.join(driver_options)}: cannot be combined with {_TASK_FILE_OPTIONS}, which replace the driver"
         if "topology_lock_timeout" in self._variables:

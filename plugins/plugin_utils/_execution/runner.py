@@ -135,13 +135,13 @@ def can_stand_in_for(interpreter: str) -> bool:
 
     The directories are compared too, since two virtual environments can link to the same program.
     """
-    found, own = shutil.which(interpreter) or "", sys.executable
+    resolved, own = shutil.which(interpreter) or "", sys.executable
     try:
         return (
             sys.platform != "darwin"  # macOS kills a forked process that looks up the system's proxy
-            and os.path.isabs(found)  # Ansible resolves a relative path from another directory
-            and os.path.samefile(found, own)
-            and os.path.samefile(os.path.dirname(found), os.path.dirname(own))
+            and os.path.isabs(resolved)  # Ansible resolves a relative path from another directory
+            and os.path.samefile(resolved, own)
+            and os.path.samefile(os.path.dirname(resolved), os.path.dirname(own))
         )
     except OSError:
         return False

@@ -48,19 +48,19 @@ def next_step_from_options(
     """
     try:
         source = source_from(topology, {"strategy": strategy, "config": config or {}})
-        given = validate_options(topology, _OPTIONS_SPEC, options)
-        rules = rules_from_facts(DeclaredFacts(**given.pop("facts")))
-        check_supported("task files", OPTIONS, given)
-        policy = policy_of(given.pop("policy"), source.config, options_of(source.strategy).may_omit_live_members)
+        validated = validate_options(topology, _OPTIONS_SPEC, options)
+        rules = rules_from_facts(DeclaredFacts(**validated.pop("facts")))
+        check_supported("task files", OPTIONS, validated)
+        policy = policy_of(validated.pop("policy"), source.config, options_of(source.strategy).may_omit_live_members)
         check_protect(policy.protect)
         unused = tuple(policy_warnings(policy, "task files"))
-        if watch_of(given.pop("watch") or False):
+        if watch_of(validated.pop("watch") or False):
             unused += ("watch: has no effect with task files, which do not support loops. Set watch to auto.",)
         # Use the default driver, so that membership_pause finds the same state directory for this topology.
         wanted = Topology(
-            source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(given.pop("paused_until")), warnings=unused
+            source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(validated.pop("paused_until")), warnings=unused
         )
-        step, warnings = next_step(without_tags(log), wanted, rules, **given)
+        step, warnings = next_step(without_tags(log), wanted, rules, **validated)
     except ClusterError as error:
         problem = f"topology {topology!r}: {error}"
     except (PluginError, ValueError) as error:

@@ -152,8 +152,8 @@ def _check_driver(options: Mapping[str, Any], known: Mapping[str, Any]) -> None:
         check_supported(f"driver {driver!r}", chosen, known)
 
 
-def _keys_with_values(given: Any) -> list[str]:
-    return [str(key) for key, value in given.items() if value is not None] if isinstance(given, Mapping) else []
+def _keys_with_values(section: Any) -> list[str]:
+    return [str(key) for key, value in section.items() if value is not None] if isinstance(section, Mapping) else []
 
 
 def _literal_values(value: Any, key: str = "") -> Any:
@@ -167,8 +167,8 @@ def _literal_values(value: Any, key: str = "") -> Any:
     return None
 
 
-def _check_keys(topology: str, prefix: str, given: Mapping[str, Any], known: Mapping[str, Any]) -> None:
-    for key in given:
+def _check_keys(topology: str, prefix: str, supplied: Mapping[str, Any], known: Mapping[str, Any]) -> None:
+    for key in supplied:
         if key not in known:
             raise PluginError(
                 f"topology {topology!r}: {prefix}{unknown_option_message(key, known, prefix)}", f"{prefix}{key}"
@@ -192,16 +192,16 @@ def check_one_file(topology: str, files: Sequence[str]) -> None:
         )
 
 
-def check_top_level(given: Mapping[str, Any], known: Collection[str]) -> None:
+def check_top_level(document: Mapping[str, Any], known: Collection[str]) -> None:
     """Check the top-level keys of an inventory file.
 
     :raises PluginError: the file has an unknown option or defines no topologies.
     """
-    for key in given:
+    for key in document:
         # As in a Compose file, a key that begins with x- holds YAML anchors.
         if key not in known and not str(key).startswith("x-"):
             raise PluginError(unknown_option_message(key, known), str(key))
-    topologies = given.get("topologies")
+    topologies = document.get("topologies")
     if not isinstance(topologies, Mapping):
         raise PluginError("topologies: is required and must map each topology name to its options", "topologies")
     if not topologies:
@@ -226,13 +226,13 @@ def host_vars(
     Templates stay unresolved, so that a secret is resolved only when a task needs it. A plain-text secret is replaced
     by a template that reads it from the file, because inventories get printed and exported.
     """
-    given = {key: value for key, value in options.items() if value is not None}
+    set_options = {key: value for key, value in options.items() if value is not None}
     variables = {**_LOCAL_CONNECTION, "topology_directory": os.path.dirname(os.path.abspath(path))}
-    for (option, key), value in secrets_in(TOPOLOGY_SPEC, given):
+    for (option, key), value in secrets_in(TOPOLOGY_SPEC, set_options):
         if isinstance(value, (str, int, float)) and not is_template(value):
-            given[option] = {**given[option], key: trust_as_template(_READ_FROM_FILE % (option, key))}
+            set_options[option] = {**set_options[option], key: trust_as_template(_READ_FROM_FILE % (option, key))}
             variables["topology_file"] = path
-    return {**variables, **{f"topology_{key}": value for key, value in given.items()}}
+    return {**variables, **{f"topology_{key}": value for key, value in set_options.items()}}
 
 
 def host_name(topology: str, node: str) -> str:
@@ -248,15 +248,15 @@ def load_host_vars(loader: Any, path: str, name: str) -> dict[str, Any]:
 
     :param path: the inventory file. The directories of the other inventories and of the playbooks are searched too.
     """
-    given = context.CLIARGS
-    named = given.get("args") or ()
+    cli_args = context.CLIARGS
+    named = cli_args.get("args") or ()
     playbooks = [one for one in ([named] if isinstance(named, str) else named) if os.path.isfile(one)]
-    places = [path, *(given.get("inventory") or ()), *playbooks, *filter(None, [given.get("basedir")])]
+    places = [path, *(cli_args.get("inventory") or ()), *playbooks, *filter(None, [cli_args.get("basedir")])]
     plugin = vars_loader.get("ansible.builtin.host_group_vars")
-    found: dict[str, Any] = {}
+    loaded: dict[str, Any] = {}
     for place in map(os.path.abspath, places):
-        found.update(plugin.get_vars(loader, place if os.path.isdir(place) else os.path.dirname(place), [Host(name)]))
-    return found
+        loaded.update(plugin.get_vars(loader, place if os.path.isdir(place) else os.path.dirname(place), [Host(name)]))
+    return loaded
 
 
 def problem_vars(problem: str) -> dict[str, Any]:

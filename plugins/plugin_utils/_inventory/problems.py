@@ -69,10 +69,10 @@ class InventoryProblems:
         """Follow the path of keys as far as it exists in the file, and return the line number of the last key found."""
         node, line = self._parsed_file, None
         for key in keys:
-            found = _find_child(node, key)
-            if not found:
+            child = _find_child(node, key)
+            if not child:
                 break
-            line, node = found
+            line, node = child
         return line
 
     @cached_property
@@ -95,6 +95,6 @@ def _find_child(node: yaml.Node | None, key: str) -> tuple[int, yaml.Node] | Non
 
 def _playbooks_report_problems() -> bool:
     """Whether this command runs only playbooks of this collection that end with a report on every topology."""
-    given = context.CLIARGS
-    playbooks = given.get("args") or ()
-    return bool(playbooks) and _REPORTING_PLAYBOOKS.issuperset(playbooks) and not any(map(given.get, _ONLY_LISTING))
+    cli_args = context.CLIARGS
+    playbooks = cli_args.get("args") or ()
+    return bool(playbooks) and _REPORTING_PLAYBOOKS.issuperset(playbooks) and not any(map(cli_args.get, _ONLY_LISTING))

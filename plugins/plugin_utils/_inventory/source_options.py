@@ -43,10 +43,10 @@ def validate_options(topology: str, spec: Spec, params: Mapping[str, Any]) -> di
 
     :raises PluginError: the options do not fit the spec.
     """
-    given = without_tags(params)
-    result = ArgumentSpecValidator(spec).validate(given)
+    untagged = without_tags(params)
+    result = ArgumentSpecValidator(spec).validate(untagged)
     if result.error_messages:
-        unknown = list(unknown_options(spec, given))
+        unknown = list(unknown_options(spec, untagged))
         hints = "".join(hint for _option, hint in unknown)
         raise masked_error(topology, "; ".join(result.error_messages) + hints, params, unknown[0][0] if unknown else "")
     valid: dict[str, Any] = result.validated_parameters
@@ -69,10 +69,10 @@ def discovery_from(source: Source) -> Discovery:
     :raises PluginError: the discovery failed.
     """
     params = {"strategy": source.strategy, "config": source.config}
-    found = _call_with_masked_errors(source.topology, params, lambda: discover(source))
-    if found.status == FAILED:
-        raise masked_error(source.topology, f"the discovery failed: {'; '.join(found.reasons)}", params)
-    return found
+    discovery = _call_with_masked_errors(source.topology, params, lambda: discover(source))
+    if discovery.status == FAILED:
+        raise masked_error(source.topology, f"the discovery failed: {'; '.join(discovery.reasons)}", params)
+    return discovery
 
 
 def nodes_with_warnings(topology: str, discovery: Discovery) -> list[dict[str, Any]]:

@@ -84,26 +84,27 @@ def check_variables(subject: str, variables: Collection[str], own: Callable[[], 
     :returns: the error message, with one line per variable, or None.
     """
     warn_of_typos(variables, own)
-    found = _without_own_variables(
+    errors = _without_own_variables(
         {name: _topology_variable_error(name) for name in variables if name not in TOPOLOGY}, own
     )
-    if not found:
+    if not errors:
         return None
     head = (
         f"{subject}: these variables are unknown and would be ignored."
         f" If they are your own, list them in {OWN_VARIABLES_OPTION}."
     )
-    return "\n".join([head, *(f"{name}: {problem}" for name, problem in found.items())])
+    return "\n".join([head, *(f"{name}: {problem}" for name, problem in errors.items())])
 
 
 def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> list[str]:
     """Warn about each variable that looks like a misspelt role variable, and return their names."""
-    found = _without_own_variables({name: _typo_of_role(name) for name in variables}, own)
-    for name, meant in found.items():
+    typos = _without_own_variables({name: _typo_of_role(name) for name in variables}, own)
+    for name, suggestion in typos.items():
         Display().warning(
-            f"variable {name} is ignored: did you mean {meant}? If it is your own, list it in {OWN_VARIABLES_OPTION}"
+            f"variable {name} is ignored: did you mean {suggestion}? "
+            f"If it is your own, list it in {OWN_VARIABLES_OPTION}"
         )
-    return list(found)
+    return list(typos)
 
 
 def _without_own_variables(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
@@ -121,8 +122,8 @@ def _typo_of_role(name: str) -> str | None:
     if word == "converge":
         # Users' tasks register their own variables, whose names may be the plural of one of ours.
         known = [one for one in known if one != f"{part}s" and f"{one}s" != part]
-    meant = _near_miss(part, known)
-    return f"{word}_{meant}" if meant else None
+    suggestion = _near_miss(part, known)
+    return f"{word}_{suggestion}" if suggestion else None
 
 
 def _near_miss(part: str, known: Iterable[str], max_distance: int = MAX_TYPO_EDITS) -> str | None:
@@ -152,15 +153,15 @@ def _topology_variable_error(name: str) -> str | None:
     if inside and inside["joint"] == ".":
         return _nested_key_error(inside["option"], inside["key"])
     options = (*TOPOLOGY_KEYS, "directory", "name")
-    if meant := _near_miss(re.sub("ies$", "y", rest), options, MAX_TYPO_EDITS - distance):
-        return f"is not a topology variable; did you mean {_PREFIX}{meant}?"
+    if suggestion := _near_miss(re.sub("ies$", "y", rest), options, MAX_TYPO_EDITS - distance):
+        return f"is not a topology variable; did you mean {_PREFIX}{suggestion}?"
     if distance:
         return None
     for option, keys in _NESTED_KEYS.items():
         key = rest.removeprefix(f"{option}_")
         # An ignored policy key could cause a member to be removed, so near misses of policy keys count too.
-        if meant := _near_miss(key, keys, MAX_TYPO_EDITS if option == "policy" or key != rest else 0):
-            return _nested_key_error(option, meant)
+        if suggestion := _near_miss(key, keys, MAX_TYPO_EDITS if option == "policy" or key != rest else 0):
+            return _nested_key_error(option, suggestion)
     return None
 
 

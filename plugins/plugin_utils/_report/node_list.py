@@ -46,16 +46,16 @@ class NodeGroup(NamedTuple):
 def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
     remarks = _NodeRemarks(result)
     max_expanded = _MAX_EXPANDED if len(result.ordered_nodes) <= graph.MAX_NODES else 0
-    folded: list[str] = []
+    collapsed: list[str] = []
     for title, names in _island_groups(result):
         is_folded = len(names) > max_expanded
         yield NodeGroup(title, [remarks.row(name, bare=is_folded) for name in names], is_folded)
-        folded += names if is_folded else ()
-    found = [name for name in folded if remarks.of(name)]
-    if found:
-        title = f"With remarks · {count(found, 'node')}"
-        shown = [remarks.row(name) for name in found[:_MAX_WITH_REMARKS]]
-        yield NodeGroup(title, shown, omitted=len(found) - len(shown))
+        collapsed += names if is_folded else ()
+    with_remarks = [name for name in collapsed if remarks.of(name)]
+    if with_remarks:
+        title = f"With remarks · {count(with_remarks, 'node')}"
+        shown = [remarks.row(name) for name in with_remarks[:_MAX_WITH_REMARKS]]
+        yield NodeGroup(title, shown, omitted=len(with_remarks) - len(shown))
 
 
 def _island_groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]]:

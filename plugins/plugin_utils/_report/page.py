@@ -73,7 +73,7 @@ def _favicon_url(colour: str) -> str:
 
 def _headline(results: Sequence[TopologyResult]) -> Status:
     """Return the overall status of several topologies."""
-    troubled = [status for status in map(status_of, results) if status.level in (BAD, WARN)]
-    if not troubled:
+    unhealthy = [status for status in map(status_of, results) if status.level in (BAD, WARN)]
+    if not unhealthy:
         return STATUSES[Verdict.WHOLE]._replace(label=f"all {len(results)} topologies are healthy")
-    return Status(0, min(troubled).level, f"{len(troubled)} of {len(results):,} topologies need attention")
+    return Status(0, min(unhealthy).level, f"{len(unhealthy)} of {len(results):,} topologies need attention")

@@ -166,10 +166,10 @@ def _parts(result: TopologyResult, command: str) -> Iterator[Part]:
         (Row(truncate(one, _MAX_REASON_LENGTH)) for one in reasons),
     )
     if result.keeps_table:
-        found = group_by_cause(result.unreachable)
+        causes = group_by_cause(result.unreachable)
         yield _part(
             "Unreachable",
-            (Row(node=result.abbreviate(names), why=truncate(why, _MAX_REASON_LENGTH)) for names, why in found),
+            (Row(node=result.abbreviate(names), why=truncate(why, _MAX_REASON_LENGTH)) for names, why in causes),
         )
     if result.plan is not None:
         planned = [row for row in result.plan if row.action in ("connect", "prune")]

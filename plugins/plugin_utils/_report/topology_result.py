@@ -230,55 +230,55 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
     :param result: the result of ``membership`` or ``membership_info``, or of an earlier task that failed.
     :param failure: why the run failed, if the result does not say.
     """
-    given = result if isinstance(result, Mapping) and not result.get("skipped") else {}
-    unreachable = _texts(given.get("unreachable_nodes"))
-    desired, members = frozenset(_names(given.get("desired"))), frozenset(_names(given.get("members")))
-    views = {name: frozenset(_names(peers)) for name, peers in _mapping(given.get("views")).items()}
+    raw = result if isinstance(result, Mapping) and not result.get("skipped") else {}
+    unreachable = _texts(raw.get("unreachable_nodes"))
+    desired, members = frozenset(_names(raw.get("desired"))), frozenset(_names(raw.get("members")))
+    views = {name: frozenset(_names(peers)) for name, peers in _mapping(raw.get("views")).items()}
     # A large cluster's result omits complete views. Restore them for each desired member that is not unreachable.
     for name in desired & members - views.keys() - unreachable.keys():
         views[name] = members - {name}
-    table = _table(_mapping(given.get("table")))
+    table = _table(_mapping(raw.get("table")))
     return TopologyResult(
         topology=topology,
-        time=_text(given.get("time")),
-        failure=_failure(given, failure).removeprefix(f"topology {topology!r}: "),
-        failed_on=tuple(_names(given.get("failed_on"))),
-        host_unreachable=given.get("unreachable") is True,
-        status=_text(given.get("status")),
-        verdict=_text(given.get("verdict")),
-        reasons=tuple(_names(given.get("reasons"))),
-        converged=given.get("converged") is True,
+        time=_text(raw.get("time")),
+        failure=_failure(raw, failure).removeprefix(f"topology {topology!r}: "),
+        failed_on=tuple(_names(raw.get("failed_on"))),
+        host_unreachable=raw.get("unreachable") is True,
+        status=_text(raw.get("status")),
+        verdict=_text(raw.get("verdict")),
+        reasons=tuple(_names(raw.get("reasons"))),
+        converged=raw.get("converged") is True,
         desired=desired,
         members=members,
         views=views,
         islands=tuple(
             sorted(
-                (natural_sorted(_names(island)) for island in _list(given.get("islands")) if island), key=_largest_first
+                (natural_sorted(_names(island)) for island in _list(raw.get("islands")) if island), key=_largest_first
             )
         ),
         unreachable=unreachable,
-        refused=tuple(_refusals(given)),
-        plan=tuple(_action_rows(given["plan"])) if "plan" in given else None,
-        connected=tuple(_action_rows(given["connected"], "connect")) if "connected" in given else None,
-        pruned=tuple(_action_rows(given["pruned"], "prune")) if "pruned" in given else None,
-        events=tuple(_events(given.get("events"))),
-        missing_since=_texts(_mapping(given.get("memory")).get("missing")),
-        paused=_text(_mapping(given["memory"]).get("paused")) if "memory" in given else None,
-        changed=_text(_mapping(given.get("memory")).get("changed")),
-        changes=tuple(_events(given.get("changes"))),
-        changing=_text(given.get("changing")),
-        story=tuple(_explanation_rows(_mapping(given.get("story")).get("lines"))),
-        keeps_table=given.get("keeps_table") is True or table is not None,
+        refused=tuple(_refusals(raw)),
+        plan=tuple(_action_rows(raw["plan"])) if "plan" in raw else None,
+        connected=tuple(_action_rows(raw["connected"], "connect")) if "connected" in raw else None,
+        pruned=tuple(_action_rows(raw["pruned"], "prune")) if "pruned" in raw else None,
+        events=tuple(_events(raw.get("events"))),
+        missing_since=_texts(_mapping(raw.get("memory")).get("missing")),
+        paused=_text(_mapping(raw["memory"]).get("paused")) if "memory" in raw else None,
+        changed=_text(_mapping(raw.get("memory")).get("changed")),
+        changes=tuple(_events(raw.get("changes"))),
+        changing=_text(raw.get("changing")),
+        story=tuple(_explanation_rows(_mapping(raw.get("story")).get("lines"))),
+        keeps_table=raw.get("keeps_table") is True or table is not None,
         table=table,
-        done=tuple(_done(given)),
+        done=tuple(_done(raw)),
         failed_connects=frozenset(
             _text(step.get("node"))
-            for step in map(_mapping, _list(given.get("steps")))
+            for step in map(_mapping, _list(raw.get("steps")))
             if (step.get("verb"), step.get("state")) == ("connect", "failed")
         ),
-        diagram=tuple(map(_text, _list(given.get("picture")))),
-        knows_node=bool(_mapping(given.get("story")).get("nodes")),
-        ok_to_stop={name: _stop_answer(_mapping(one)) for name, one in _mapping(given.get("ok_to_stop")).items()},
+        diagram=tuple(map(_text, _list(raw.get("picture")))),
+        knows_node=bool(_mapping(raw.get("story")).get("nodes")),
+        ok_to_stop={name: _stop_answer(_mapping(one)) for name, one in _mapping(raw.get("ok_to_stop")).items()},
     )
 
 
@@ -290,27 +290,27 @@ def _stop_answer(given: Mapping[str, Any]) -> StopAnswer:
 
 def by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:
     """Return the last result of each topology, sorted naturally by name."""
-    found = {topology_result.topology: topology_result for topology_result in results}
-    return [found[name] for name in natural_sorted(found)]
+    latest = {topology_result.topology: topology_result for topology_result in results}
+    return [latest[name] for name in natural_sorted(latest)]
 
 
 def _largest_first(island: Sequence[str]) -> int:
     return -len(island)
 
 
-def _failure(given: Mapping[str, Any], failure: str) -> str:
-    if given.get("unreachable") is True or given.get("failed") is True or _failure_was_suppressed(given):
-        return _text(given.get("msg")) or failure or "the run failed without a reason"
-    if not given:
+def _failure(raw: Mapping[str, Any], failure: str) -> str:
+    if raw.get("unreachable") is True or raw.get("failed") is True or _failure_was_suppressed(raw):
+        return _text(raw.get("msg")) or failure or "the run failed without a reason"
+    if not raw:
         return failure or "there is no result"
     return failure
 
 
-def _failure_was_suppressed(given: Mapping[str, Any]) -> bool:
+def _failure_was_suppressed(raw: Mapping[str, Any]) -> bool:
     """Whether the run failed but ``failed_when`` kept its task from failing, so that only the report shows it."""
     # A module that ended without a result may have no message.
-    return given.get("failed_when_result") is False and bool(
-        given.get("msg") or given.get("failed_when_suppressed_exception")
+    return raw.get("failed_when_result") is False and bool(
+        raw.get("msg") or raw.get("failed_when_suppressed_exception")
     )
 
 
@@ -323,23 +323,23 @@ def _row(line: Mapping[str, Any], action: str) -> ActionRow:
     return ActionRow(kind, *(_text(line.get(key)) for key in ("node", "observer", "reason", "operation")))
 
 
-def _refusals(given: Mapping[str, Any]) -> Iterator[ActionRow]:
+def _refusals(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
     details = {
         (_text(cause.get("action")), _text(cause.get("reason")), node): _text(cause.get("detail"))
-        for cause in map(_mapping, _list(given.get("refusal_causes")))
+        for cause in map(_mapping, _list(raw.get("refusal_causes")))
         for node in _names(cause.get("nodes"))
     }
-    for row in _action_rows(given.get("refused")):
+    for row in _action_rows(raw.get("refused")):
         yield row._replace(detail=details.get((row.action, row.reason, row.node), ""))
 
 
-def _done(given: Mapping[str, Any]) -> Iterator[ActionRow]:
+def _done(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
     """Yield the finished operations in their order, then the connects and prunes that have no such operation."""
-    changes = [*_action_rows(given.get("connected"), "connect"), *_action_rows(given.get("pruned"), "prune")]
+    changes = [*_action_rows(raw.get("connected"), "connect"), *_action_rows(raw.get("pruned"), "prune")]
     changed = {(row.action, row.node) for row in changes}
     finished: dict[ActionRow, None] = {}
     begun = {}
-    for step in map(_mapping, _list(given.get("steps"))):
+    for step in map(_mapping, _list(raw.get("steps"))):
         row = _row(step, _text(step.get("verb")))._replace(reason="")
         if row.operation and (row.action, row.node) in changed:
             # A learner is in the table at once, although its step stays pending until it has a vote.
@@ -359,32 +359,32 @@ def _events(value: Any) -> Iterator[EventRow]:
             yield EventRow(*(_text(event.get(key)) for key in ("event", "node", "reason", "time", "run", "operation")))
 
 
-def _table(given: Mapping[str, Any]) -> MemberList | None:
-    quorum, tolerance = _number(given.get("quorum")), _number(given.get("tolerance"))
+def _table(raw: Mapping[str, Any]) -> MemberList | None:
+    quorum, tolerance = _number(raw.get("quorum")), _number(raw.get("tolerance"))
     if quorum is None or tolerance is None:
         return None
-    members = [_member(_mapping(member)) for member in _list(given.get("members"))]
+    members = [_member(_mapping(member)) for member in _list(raw.get("members"))]
     place = {name: number for number, name in enumerate(natural_sorted(member.display_name for member in members))}
     members.sort(key=lambda member: place[member.display_name])
-    return MemberList(_text(given.get("system")), _text(given.get("leader")), quorum, tolerance, tuple(members))
+    return MemberList(_text(raw.get("system")), _text(raw.get("leader")), quorum, tolerance, tuple(members))
 
 
-def _member(given: Mapping[str, Any]) -> Member:
-    name, holds = _text(given.get("name")), given.get("holds")
+def _member(raw: Mapping[str, Any]) -> Member:
+    name, holds = _text(raw.get("name")), raw.get("holds")
     return Member(
         name=name,
         # A member has no name of its own before its first start.
-        display_name=name if given.get("state") == UNSTARTED else _text(given.get("display_name")) or name,
-        id=_text(given.get("id")),
-        role=_text(given.get("role")),
-        state=_text(given.get("state")),
-        votes=given.get("voter") is True,
-        version=_text(given.get("version")),
-        endpoint=_text(given.get("endpoint")),
-        db_size=_number(given.get("db_size")),
-        raft_term=_number(given.get("raft_term")),
-        raft_index=_number(given.get("raft_index")),
-        lag=_number(given.get("lag")),
+        display_name=name if raw.get("state") == UNSTARTED else _text(raw.get("display_name")) or name,
+        id=_text(raw.get("id")),
+        role=_text(raw.get("role")),
+        state=_text(raw.get("state")),
+        votes=raw.get("voter") is True,
+        version=_text(raw.get("version")),
+        endpoint=_text(raw.get("endpoint")),
+        db_size=_number(raw.get("db_size")),
+        raft_term=_number(raw.get("raft_term")),
+        raft_index=_number(raw.get("raft_index")),
+        lag=_number(raw.get("lag")),
         holds=None if holds is None else {kind: _number(number) or 0 for kind, number in _mapping(holds).items()},
     )
 

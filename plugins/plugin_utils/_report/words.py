@@ -62,13 +62,13 @@ def summary_of(result: TopologyResult, with_causes: bool = True) -> str:
     if not result.was_read and (result.failure or status in (STATUSES[Verdict.DISCOVERY_FAILED], RUN_FAILED)):
         return f"The cluster's state is unknown: {result.failure or '; '.join(result.reasons)}"
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
-        return f"No node answers ({len(result.desired)} desired). {_unreachable(result, with_causes)}".rstrip()
+        return f"No node answers ({len(result.desired)} desired). {_describe_unreachable(result, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
         known = f"{count(result.members, 'member')} known" if result.members else "no member could be queried"
         return f"The source lists no nodes; {known}."
     shape = quorum_of(result, result.table).label if result.table else _membership_summary(result)
-    faults = (f"{label}: {result.abbreviate(names)}." for label, names in _faults(result) if names)
-    text = " ".join(filter(None, (f"{shape}.", *faults, _unreachable(result, with_causes))))
+    faults = (f"{label}: {result.abbreviate(names)}." for label, names in _describe_faults(result) if names)
+    text = " ".join(filter(None, (f"{shape}.", *faults, _describe_unreachable(result, with_causes))))
     return f"{text} The run failed: {result.failure}" if result.failure and not result.failed_on else text
 
 
@@ -88,7 +88,7 @@ def quorum_of(result: TopologyResult, table: MemberList) -> Status:
     return Status(0, level, f"{running}{leader}, quorum {table.quorum}: {outlook}")
 
 
-def _faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
+def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
     """Yield each kind of fault with its nodes, apart from unreachable ones."""
     outsiders = set(result.outsiders) - result.unreachable.keys()
     if result.table:
@@ -110,15 +110,15 @@ def _faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str]]]:
     yield "Not desired", result.undesired
 
 
-def _unreachable(result: TopologyResult, with_causes: bool) -> str:
+def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
     """Name the unreachable nodes by cause."""
     problems = result.unreachable
     if not problems:
         return ""
-    found = sorted(group_by_cause(problems), key=lambda cause: -len(cause[0]))
-    if not with_causes or len(found) > _MAX_CAUSES:
+    causes = sorted(group_by_cause(problems), key=lambda cause: -len(cause[0]))
+    if not with_causes or len(causes) > _MAX_CAUSES:
         return f"Unreachable: {result.abbreviate(problems)}."
-    groups = ((result.abbreviate(names), cause) for names, cause in found)
+    groups = ((result.abbreviate(names), cause) for names, cause in causes)
     texts = (cause if cause.startswith(f"{names} ") else f"{names} ({cause})" for names, cause in groups)
     return f"Unreachable: {'; '.join(texts)}."
 
@@ -143,8 +143,8 @@ def past_tense_verb(row: ActionRow, would: bool = False) -> str:
     return f"began to {row.verb.infinitive}" if row.detail == UNDER_WAY else row.verb.past
 
 
-def count(things: Sized | int, singular: str) -> str:
-    number = things if isinstance(things, int) else len(things)
+def count(items: Sized | int, singular: str) -> str:
+    number = items if isinstance(items, int) else len(items)
     return f"{number:,} {singular}{'' if number == 1 else 's'}"
 
 

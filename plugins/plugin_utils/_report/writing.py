@@ -80,10 +80,10 @@ def _write_or_fail(file: ReportFile, check_mode: bool) -> tuple[bool, dict[str, 
     raise AnsibleActionFail(f"{file.path} cannot be written: {problem}")
 
 
-def _parse_refresh_seconds(given: str) -> int:
+def _parse_refresh_seconds(text: str) -> int:
     """Return the whole seconds after which a browser reloads the page."""
     try:
-        return math.ceil(duration_of("refresh", given))
+        return math.ceil(duration_of("refresh", text))
     except OptionError as error:
         problem = str(error)
     raise AnsibleActionFail(problem)

@@ -156,18 +156,18 @@ def _service_account_namespaces(subject: str, options: Mapping[str, Any], own: s
     if any(config.get(key) for key in ("host", "kubeconfig", "context")):
         return []
     option = "namespaces" if config.get("namespaces") else "namespace"
-    given = config.get(option) or own
-    if _is_template(given):
+    configured = config.get(option) or own
+    if _is_template(configured):
         raise _template_error(subject, f"config.{option}")
-    found = list_of([given]) if isinstance(given, str) else given
-    if not isinstance(found, list):
-        raise PluginError(f"{subject}: config.{option}: {given!r} is not a valid namespace name")
-    for namespace in found:
+    names = list_of([configured]) if isinstance(configured, str) else configured
+    if not isinstance(names, list):
+        raise PluginError(f"{subject}: config.{option}: {configured!r} is not a valid namespace name")
+    for namespace in names:
         if _is_template(namespace):
             raise _template_error(subject, f"config.{option}")
         if not is_label(namespace):
             raise PluginError(f"{subject}: config.{option}: {namespace!r} is not a valid namespace name")
-    return list(dict.fromkeys(found))
+    return list(dict.fromkeys(names))
 
 
 def _required_permissions(

@@ -128,7 +128,10 @@ class ClusterSnapshot(Generic[R]):
         unnamed = [one for one in members if one.id not in self.responding and one.id not in self.lost]
         for fits in (_has_client_port, _has_peer_port, partial(_is_alone_on_host, members)):
             for member in (one for one in unnamed if one.id not in names):
-                node = next((name for name in self._silent_on(member.hosts) if fits(member, self.ports_of(name))), None)
+                node = next(
+                    (name for name in self._unresponsive_on_hosts(member.hosts) if fits(member, self.ports_of(name))),
+                    None,
+                )
                 if node and node not in names.values():
                     names[member.id] = node
         taken = {*self.reports, *self.silent, *names.values()}
@@ -145,14 +148,14 @@ class ClusterSnapshot(Generic[R]):
 
         Adding such a node would add the same server twice.
         """
-        found = {node: self.names[report.id] for node, report in self.reports.items()}
+        member_names = {node: self.names[report.id] for node, report in self.reports.items()}
         for member in self.main.members if self.silent else ():
             if member.id not in self.lost or member.id in self.responding:
                 # Members may share the URL for clients, such as that of a proxy.
-                for node in self._silent_on(hosts_in(member.peers)):
+                for node in self._unresponsive_on_hosts(hosts_in(member.peers)):
                     if node not in self.foreign_nodes and _has_client_port(member, self.ports_of(node)):
-                        found[node] = self.names[member.id]
-        return {node: name for node, name in found.items() if node not in self.names.values()}
+                        member_names[node] = self.names[member.id]
+        return {node: name for node, name in member_names.items() if node not in self.names.values()}
 
     @cached_property
     def unreached(self) -> frozenset[str]:
@@ -162,13 +165,13 @@ class ClusterSnapshot(Generic[R]):
         snapshot, so it falls behind for good once it needs one.
         """
         proven = {number for number, report in self.responding.items() if report.proven}
-        found = set()
+        member_ids = set()
         for member in self.main.members if proven else ():
             reporters = (proven & self.connected.keys()) - {member.id}
             is_lost = bool(reporters) and all(member.id not in self.connected[one] for one in reporters)
             if member.id in self.responding and (is_lost or (member.voter and member.id not in proven)):
-                found.add(member.id)
-        return frozenset(found)
+                member_ids.add(member.id)
+        return frozenset(member_ids)
 
     def ports_of(self, node: str) -> NodePorts:
         return self.ports.get(node, _NO_PORTS)
@@ -178,9 +181,9 @@ class ClusterSnapshot(Generic[R]):
 
         :param desired: the nodes that are to be members.
         """
-        entries = tuple(self._entry(member, desired) for member in self.main.members)
+        entries = tuple(self._table_entry(member, desired) for member in self.main.members)
         leader = next((report.leader for report in self.responding.values() if report.proven), None)
-        strangers = {
+        foreign_nodes = {
             name: "it is not a member, and it has data or belongs to another cluster"
             for name, report in self.foreign_nodes.items()
             if not report.blank
@@ -189,11 +192,11 @@ class ClusterSnapshot(Generic[R]):
             system,
             entries,
             self.names.get(leader) if leader else None,
-            self._doubt(entries),
-            frozenset(desired).difference(self.names.values(), strangers, self.aliases),
-            strangers,
+            self._why_list_may_be_stale(entries),
+            frozenset(desired).difference(self.names.values(), foreign_nodes, self.aliases),
+            foreign_nodes,
             needs_leader,
-            details={self.names[member.id]: self._details(member, leader) for member in self.main.members},
+            details={self.names[member.id]: self._member_details(member, leader) for member in self.main.members},
         )
 
     def views(self, table: MemberTable) -> dict[str, View]:
@@ -208,20 +211,20 @@ class ClusterSnapshot(Generic[R]):
                 views[name] = View(name, peers, down=peers & down)
         return views
 
-    def _entry(self, member: Member, desired: AbstractSet[str]) -> Entry:
+    def _table_entry(self, member: Member, desired: AbstractSet[str]) -> Entry:
         endpoints = (url.rpartition("://")[2] for url in (*member.peers, *member.clients))
         return Entry(
             self.names[member.id],
             member.id,
-            self._state(member),
+            self._member_state(member),
             (*filter(None, [member.name]), *member.hosts, *endpoints, member.id),
             member.voter,
-            self._may_be(member, desired),
+            self._possible_desired_node(member, desired),
             lost=member.id in self.lost,
             peer_problem="the other members cannot reach it" if member.id in self.unreached else "",
         )
 
-    def _state(self, member: Member) -> str:
+    def _member_state(self, member: Member) -> str:
         report = self.responding.get(member.id)
         if report:
             # A voter that cannot reach a quorum, while others can, is partitioned: its vote does not count.
@@ -236,7 +239,7 @@ class ClusterSnapshot(Generic[R]):
         lost_by = [number for number in credible & voters if member.id not in self.connected[number]]
         return DEAD if 2 * len(lost_by) > len(voters) else SILENT
 
-    def _may_be(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
+    def _possible_desired_node(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:
         """Return the unresponsive desired node that this undesired member could be.
 
         An address cannot distinguish two members, and a host without an address could be any member.
@@ -254,7 +257,7 @@ class ClusterSnapshot(Generic[R]):
             for one in self.main.members
             if self.ports_of(self.names[one.id]).client in ports_in(one.clients) - ports_in(member.clients)
         }
-        on_its_host = set(self._silent_on(member.hosts)) - identified
+        on_its_host = set(self._unresponsive_on_hosts(member.hosts)) - identified
         is_unknown = not member.hosts or not all(self.addresses.get(host) for host in member.hosts)
         for node, addresses in sorted(self.silent.items()):
             if node in on_its_host:
@@ -276,23 +279,25 @@ class ClusterSnapshot(Generic[R]):
         if node not in self.refusing:
             return False
         attributes = self.refusing[node].attributes
-        labels = _labels([node, *(str(attributes.get(key) or "") for key in ("hostname", "pod_name"))])
-        if labels & _labels([member.name, *member.hosts]):
+        labels = _first_dns_labels([node, *(str(attributes.get(key) or "") for key in ("hostname", "pod_name"))])
+        if labels & _first_dns_labels([member.name, *member.hosts]):
             return False
         if member.id in self.listed_as:
             return self.listed_as[member.id] not in self.silent
         members = {one.id: one for one in self.main.members}
         pairs = [(name, members[report.id]) for name, report in self.reports.items()]
-        return bool(labels) and all(_labels([name]) & _labels([one.name, *one.hosts]) for name, one in pairs)
+        return bool(labels) and all(
+            _first_dns_labels([name]) & _first_dns_labels([one.name, *one.hosts]) for name, one in pairs
+        )
 
-    def _silent_on(self, hosts: Iterable[str]) -> list[str]:
+    def _unresponsive_on_hosts(self, hosts: Iterable[str]) -> list[str]:
         """Return the nodes of ``silent`` that are on one of these hosts."""
         places = {normalize_host(place) for host in hosts for place in (host, *self.addresses.get(host, ()))}
         return [
             node for node, addresses in self.silent.items() if not places.isdisjoint(map(normalize_host, addresses))
         ]
 
-    def _details(self, member: Member, leader: Optional[str]) -> Details:
+    def _member_details(self, member: Member, leader: Optional[str]) -> Details:
         report = self.responding.get(member.id)
         details = report.details if report else Details()
         newest = self.responding[leader].details.raft_index if leader and leader in self.responding else None
@@ -305,11 +310,11 @@ class ClusterSnapshot(Generic[R]):
             display_name=name if is_unique else f"{name} ({member.id})", endpoint=next(iter(member.clients), None)
         )
 
-    def _doubt(self, entries: Sequence[Entry]) -> str:
+    def _why_list_may_be_stale(self, entries: Sequence[Entry]) -> str:
         """Return why the list may be stale: no member proves a quorum, or two members have different lists."""
         listing = [report for report in self.responding.values() if report.members]
         if not any(report.proven for report in listing):
-            return f"no member can prove a quorum: {voters_text(entries)}"
+            return f"no member can prove a quorum: {describe_responding_voters(entries)}"
         for report in listing:
             if report.ids != self.main.ids:
                 return f"{self.names[report.id]} and {self.names[self.main.id]} list different members"
@@ -335,7 +340,7 @@ def is_foreign(report: MemberReport, main: MemberReport) -> bool:
     return report.blank or report.cluster != main.cluster or report.id not in main.ids
 
 
-def voters_text(entries: Sequence[Entry]) -> str:
+def describe_responding_voters(entries: Sequence[Entry]) -> str:
     """Describe how many voters respond, for a message about a missing quorum."""
     voters = [entry for entry in entries if entry.voter]
     return f"{sum(entry.state == RUNS for entry in voters)} of {len(voters)} voters respond, and a majority is needed"
@@ -361,7 +366,7 @@ def ports_in(urls: Iterable[str]) -> frozenset[int]:
     return frozenset(port for _host, port in hosts_and_ports_in(urls))
 
 
-def _labels(names: Iterable[str]) -> set[str]:
+def _first_dns_labels(names: Iterable[str]) -> set[str]:
     """Return the first label of each name that is not an IP address, such as ``kv1`` for ``kv1.example.net:2379``."""
     endpoints = (try_parse_endpoint(name.rpartition("@")[2]) for name in names)
     return {one.host.lower().partition(".")[0] for one in endpoints if one and not canonical(one.host)}

@@ -31,10 +31,10 @@ def load_tls(driver_config: Mapping[str, Any]) -> Optional[Tls]:
 
     :raises OptionError: a file is missing, unreadable or invalid, or the key does not match the certificate.
     """
-    given = driver_config["tls"]
-    if given is None:
+    settings = driver_config["tls"]
+    if settings is None:
         return None
-    options = {**{key: option.get("default") for key, option in TLS_SPEC.items()}, **given}
+    options = {**{key: option.get("default") for key, option in TLS_SPEC.items()}, **settings}
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     # With renegotiation a member could make a write wait for a read.

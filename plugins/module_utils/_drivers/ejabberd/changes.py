@@ -250,5 +250,5 @@ def _leading_atoms(answer: Any) -> str:
         words.append(answer[0])
         answer = answer[1] if len(answer) > 1 else None
     words.append(answer)
-    found = [str(word) for word in words[:3] if isinstance(word, Atom) and word.isprintable()]
-    return " ".join(found) or "an unexpected value"
+    atoms = [str(word) for word in words[:3] if isinstance(word, Atom) and word.isprintable()]
+    return " ".join(atoms) or "an unexpected value"

@@ -120,9 +120,9 @@ def _parse_under_replicated(answer: Any, down: frozenset[str], observer: str) ->
     """Return ``(node, table)`` for the under-replicated tables that the observer holds, or only down nodes hold."""
     if not isinstance(answer, list) or not all(isinstance(one, tuple) and len(one) == 2 for one in answer):
         raise UnreachableError("the member returned a malformed list of table replicas")
-    found: set[tuple[str, str]] = set()
+    pairs: set[tuple[str, str]] = set()
     for table, owners in answer:
         names = parse_node_names(owners, "mnesia_lib:copy_holders")
         if observer in names or names <= down:
-            found.update((name, f"table:{table}") for name in names)
-    return frozenset(found)
+            pairs.update((name, f"table:{table}") for name in names)
+    return frozenset(pairs)

@@ -147,10 +147,10 @@ class ErlangConnector:
             return await self._connect_each(observer, actions)
         reachable = [action for action in actions if self._members.answers(action.node)]
         unreachable = [action for action in actions if not self._members.answers(action.node)]
-        found = await asyncio.gather(
+        results = await asyncio.gather(
             self._connect_batch(observer, reachable), self._connect_each(observer, unreachable)
         )
-        return {**found[0], **found[1]}
+        return {**results[0], **results[1]}
 
     async def _connect_batch(self, observer: str, actions: Sequence[Action]) -> Problems:
         if not actions:

@@ -146,10 +146,10 @@ class ErlangPruner:
 
     async def _disconnect_on_observers(self, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         """Make the observers drop the nodes, and return the failures by node. Only the views prove success."""
-        found = await asyncio.gather(
+        results = await asyncio.gather(
             *(self._disconnect_on_observer(observer, batch) for observer, batch in group_by_observer(actions))
         )
-        return {name: reason for reasons in found for name, reason in reasons.items() if reason}
+        return {name: reason for reasons in results for name, reason in reasons.items() if reason}
 
     async def _disconnect_on_observer(self, observer: str, actions: Sequence[Action]) -> Mapping[str, Optional[str]]:
         names = [action.node for action in actions]

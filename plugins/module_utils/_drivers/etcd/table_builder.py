@@ -11,7 +11,7 @@ from typing import Iterator, Mapping, Optional
 from ..._model.member_table import DEAD, UNSTARTED, Entry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
-from ..common.member_lists import ClusterSnapshot, Member, MemberReport, voters_text
+from ..common.member_lists import ClusterSnapshot, Member, MemberReport, describe_responding_voters
 from .layout import Layout, Move, start_advice
 from .ports import peer_addresses_of
 from .replies import Alarm
@@ -125,7 +125,7 @@ def _foreign_advice(report: MemberStatus, main: MemberStatus, entry: Optional[En
 
 def _doubt(table: MemberTable, snapshot: Snapshot) -> str:
     if not any(report.proven for report in snapshot.responding.values()):
-        return f"etcd cannot commit requests: {voters_text(table.entries)}. Bring back enough voters"
+        return f"etcd cannot commit requests: {describe_responding_voters(table.entries)}. Bring back enough voters"
     damaged = _members_with_alarm("CORRUPT", snapshot)
     if damaged:
         return (

@@ -133,8 +133,8 @@ class ExecPruner:
             gone = frozenset(action.node for action in started)
             observers = {str(action.observer) for action in started}.union(node.name for node in desired)
             views = await self._watch_removal(gone, observers - gone or observers)
-            found = {action: _prune_problem(action, problems.get(action), views, gone) for action in started}
-            report_problems(found, report)
+            prune_problems = {action: _prune_problem(action, problems.get(action), views, gone) for action in started}
+            report_problems(prune_problems, report)
 
         await run_with_final_step(run_commands, verify)
 

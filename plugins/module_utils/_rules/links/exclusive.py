@@ -31,10 +31,10 @@ class ExclusiveRules(TransitiveRules):
         return MeshIsland(part, sound, sorted(missing), rejoining)
 
     def _connect_within_and_across_islands(
-        self, found: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
+        self, mesh_islands: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
-        yield from merge_islands(found, hub)
-        for island in found:
+        yield from merge_islands(mesh_islands, hub)
+        for island in mesh_islands:
             obstacle = _why_no_rejoin(island, views)
             for node in island.rejoining:
                 if obstacle:

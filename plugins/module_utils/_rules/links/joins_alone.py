@@ -51,18 +51,18 @@ class JoinsAloneRules(Rules):
         """Return an obstacle if the member holds the last replica of some data. A member list is never half updated."""
         return self._data_loss_obstacle(name, frozenset(), observation)
 
-    def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
         """Yield the calls that remove a member, or a refusal if all holders of some of its data would be removed."""
-        obstacle = self._data_loss_obstacle(name, going, observation)
+        obstacle = self._data_loss_obstacle(name, leaving, observation)
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
-            yield from super().removals(name, going, observation, detail)
+            yield from super().removals(name, leaving, observation, detail)
 
-    def _data_loss_obstacle(self, name: str, going: frozenset[str], observation: Observation) -> Optional[Obstacle]:
-        """Return an obstacle if removing this member together with ``going`` would lose data."""
+    def _data_loss_obstacle(self, name: str, leaving: frozenset[str], observation: Observation) -> Optional[Obstacle]:
+        """Return an obstacle if removing this member together with ``leaving`` would lose data."""
         rare = frozenset().union(*(view.partly_replicated for view in observation.views.values()))
-        staying = observation.alive - going - {name}
+        staying = observation.alive - leaving - {name}
         kept = {data for owner, data in rare if owner in staying}
         return last_replica_obstacle(
             sorted(data for owner, data in rare if owner == name and data not in kept), self.accept_loss

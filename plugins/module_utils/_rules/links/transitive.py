@@ -24,10 +24,10 @@ class TransitiveRules(Rules):
         answering = sorted(wanted & frozenset(views))
         hidden = frozenset(name for name in views if views[name].hidden)
         mesh = [name for name in answering if name not in hidden]
-        found = self._islands(mesh, views, staying - hidden)
-        hub = found[0].sound[0] if found else None
+        mesh_islands = self._islands(mesh, views, staying - hidden)
+        hub = mesh_islands[0].sound[0] if mesh_islands else None
         yield from self._refused_as_unsteady(wanted, observation)
-        yield from self._connect_within_and_across_islands(found, hub, views)
+        yield from self._connect_within_and_across_islands(mesh_islands, hub, views)
         if hidden:
             single_links = connect_pairs(answering, views)
             yield from (action for action in single_links if action.node in hidden or action.observer in hidden)
@@ -38,18 +38,18 @@ class TransitiveRules(Rules):
         """Return the islands of the wanted nodes that responded, those with the most ``sound`` nodes first."""
         wanted = frozenset(mesh)
         parts = (tuple(name for name in part if name in wanted) for part in islands(views, staying))
-        found = [self._build_island(part, views) for part in parts if part]
-        return sorted(found, key=lambda island: (-len(island.sound), island.sound))
+        mesh_islands = [self._build_island(part, views) for part in parts if part]
+        return sorted(mesh_islands, key=lambda island: (-len(island.sound), island.sound))
 
     def _build_island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:
         return MeshIsland(part, sound=part)
 
     def _connect_within_and_across_islands(
-        self, found: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
+        self, mesh_islands: Sequence[MeshIsland], hub: Optional[str], views: Mapping[str, View]
     ) -> Iterator[Action]:
-        for island in found:
+        for island in mesh_islands:
             yield from connect_pairs(island.names, views)
-        yield from merge_islands(found, hub)
+        yield from merge_islands(mesh_islands, hub)
 
     def _connect_unreachable(
         self, node: str, hub: Optional[str], answering: Sequence[str], observation: Observation
@@ -79,6 +79,6 @@ class MeshIsland(NamedTuple):
     rejoining: Sequence[str] = ()
 
 
-def merge_islands(found: Sequence[MeshIsland], hub: Optional[str]) -> Iterator[Action]:
-    for island in found[1:]:
+def merge_islands(mesh_islands: Sequence[MeshIsland], hub: Optional[str]) -> Iterator[Action]:
+    for island in mesh_islands[1:]:
         yield Action(CONNECT, island.sound[0], Reason.ISLAND, hub, detail=f"{hub} is in another island")

@@ -133,22 +133,22 @@ class VotingRules(Rules):
             return Obstacle(Reason.NO_ANSWER, f"it does not respond, but {entry.why}")
         return None
 
-    def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
         table, entry = observation.member_table, _entry(name, observation)
         if not table or not entry:
             return
-        obstacle = self._live_removal_obstacle(entry, going, table) if entry.state == RUNS else None
+        obstacle = self._live_removal_obstacle(entry, leaving, table) if entry.state == RUNS else None
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, member_to_call(table, name), detail=detail)
 
-    def _live_removal_obstacle(self, entry: Entry, going: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
+    def _live_removal_obstacle(self, entry: Entry, leaving: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
         """Return why a running member is not removed now."""
         if not self.drain:
             return Obstacle(Reason.DRAIN, "it is running: stop it, or set policy.drain: true to drain and remove it")
-        leaving = [one for one in table.entries if one.name in going]
-        first = min(leaving, key=lambda one: _removal_order(one, table), default=entry)
+        leaving_entries = [one for one in table.entries if one.name in leaving]
+        first = min(leaving_entries, key=lambda one: _removal_order(one, table), default=entry)
         if first != entry:
             return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first.name} is removed first")
         if not entry.voter:

@@ -107,8 +107,8 @@ def _read_resolv_conf(*keywords: str) -> list[list[str]]:
 
 
 def _parse_nameserver(option: str, entry: str, default_port: int) -> Nameserver:
-    address, given, scheme = try_parse_endpoint(entry) or Endpoint("")
-    port = 0 if scheme else given or default_port
+    address, explicit_port, scheme = try_parse_endpoint(entry) or Endpoint("")
+    port = 0 if scheme else explicit_port or default_port
     try:
         # Before Python 3.9, ipaddress rejects the zone of a link-local address.
         ipaddress.ip_address(address.partition("%")[0])

@@ -130,10 +130,10 @@ class QueryResult:
         reasons = [*self.reasons, *left_out]
         if reasons and not nodes:
             return Discovery.failed(reasons)
-        found = Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
+        discovery = Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
         ttls = (answer.ttl for answer in self.answers.values() if answer.ttl is not None)
         return replace(
-            found, ttl=min(ttls, default=None), answers=self._cacheable_answers(), notes=self._answer_warnings()
+            discovery, ttl=min(ttls, default=None), answers=self._cacheable_answers(), notes=self._answer_warnings()
         )
 
     def query_optional(self, answered: str, query: str, rdtype: str, tcp: bool) -> tuple[Any, ...]:
@@ -157,18 +157,18 @@ class QueryResult:
         has no AAAA records, which proves nothing about nodes that left. An empty answer gets its own question key,
         because its TTL differs from the TTL of the records.
         """
-        holds_records = any(found.answer.records for found in self.received.values())
+        holds_records = any(reply.answer.records for reply in self.received.values())
         what = "" if holds_records else ", no records"
         return tuple(
             SourceAnswer(
                 f"{self.name} {rdtype}{what}",
-                str(found.server),
-                found.at,
-                float(found.answer.cache_ttl),
-                found.from_source,
+                str(reply.server),
+                reply.at,
+                float(reply.answer.cache_ttl),
+                reply.from_source,
             )
-            for rdtype, found in self.received.items()
-            if found.answer.records or not holds_records
+            for rdtype, reply in self.received.items()
+            if reply.answer.records or not holds_records
         )
 
     def _answer_warnings(self) -> tuple[str, ...]:
@@ -208,7 +208,7 @@ def query_records(
     received = {rdtype: result for rdtype, result in zip(types, results) if isinstance(result, ReceivedAnswer)}
     text = name.to_text(omit_final_dot=True)
     return QueryResult(
-        {rdtype: found.answer for rdtype, found in received.items()},
+        {rdtype: reply.answer for rdtype, reply in received.items()},
         tuple(
             f"DNS query {text} {rdtype}: "
             f"{'; '.join(_describe_failure(rdtype, failure, received) for failure in result)}"
@@ -223,7 +223,7 @@ def query_records(
 
 def _describe_failure(rdtype: str, failure: NameserverFailure, received: Mapping[str, ReceivedAnswer]) -> str:
     """Describe a nameserver's failure, with advice if it returned NXDOMAIN for only one type (violating RFC 8020)."""
-    other = next((one for one, found in received.items() if found.answer.records), None)
+    other = next((one for one, reply in received.items() if reply.answer.records), None)
     if not isinstance(failure.error, NoSuchName) or other is None:
         return f"nameserver {failure.server}: {failure.error}"
     return (
@@ -254,11 +254,13 @@ def _follow_aliases(server: Nameserver, name: Name, rdtype: str, deadline: float
     ttls = []
     for _alias in range(_MAX_ALIASES):
         response = _query_fresh(server, name, rdtype, deadline, tcp)
-        found = interpret_response(response)
-        ttls.append(found.ttl or 0)
-        if isinstance(found, RecordsAnswer):
-            return ReceivedAnswer(replace(found, ttl=min(ttls)), server, time.monotonic(), _is_authoritative(response))
-        name = dns.name.from_text(found.target)
+        outcome = interpret_response(response)
+        ttls.append(outcome.ttl or 0)
+        if isinstance(outcome, RecordsAnswer):
+            return ReceivedAnswer(
+                replace(outcome, ttl=min(ttls)), server, time.monotonic(), _is_authoritative(response)
+            )
+        name = dns.name.from_text(outcome.target)
     raise NameserverError(_ALIAS_LOOP)
 
 

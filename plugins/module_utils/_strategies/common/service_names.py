@@ -31,10 +31,10 @@ def cluster_ip_of(result: QueryResult, service: str, tcp: bool) -> Optional[str]
     An address is a ClusterIP if the Service has at most one address per family and the address's PTR record is the
     Service's name. If the PTR query fails, the result is None.
     """
-    found = {rdtype: answer.records for rdtype, answer in result.answers.items() if answer.records}
-    if any(len(addresses) > 1 for addresses in found.values()):
+    records = {rdtype: answer.records for rdtype, answer in result.answers.items() if answer.records}
+    if any(len(addresses) > 1 for addresses in records.values()):
         return None
-    for rdtype, (address,) in found.items():
+    for rdtype, (address,) in records.items():
         names = result.query_optional(rdtype, f"{ipaddress.ip_address(address).reverse_pointer}.", "PTR", tcp)
         if any(normalize_host(name) == service for name in names):
             return str(address)

@@ -64,13 +64,13 @@ class Naming:
         """Return the TCP port with the configured name, or else the only TCP port. ``key`` holds the number."""
         if not isinstance(ports, list):
             return None
-        found = {
+        numbers = {
             port_of(port.get(key))
             for port in ports
             if isinstance(port, dict) and port.get("protocol") in (None, "TCP")
             if not self.port_name or port.get("name") == self.port_name
         }
-        return found.pop() if len(found) == 1 else None
+        return numbers.pop() if len(numbers) == 1 else None
 
     @property
     def needs_ip(self) -> bool:

@@ -132,8 +132,8 @@ def _running_names(naming: Naming, service: Service, pods: Iterable[Any]) -> Ite
 
 def _pod_addresses(status: Mapping[str, Any]) -> list[str]:
     """Return the pod's IP addresses, IPv4 first, which is the preference used for slices."""
-    given = [one["ip"] for one in status.get("podIPs") or ()] or [status.get("podIP")]
-    return sorted(filter(None, map(canonical, given)), key=_ip_family)
+    pod_ips = [one["ip"] for one in status.get("podIPs") or ()] or [status.get("podIP")]
+    return sorted(filter(None, map(canonical, pod_ips)), key=_ip_family)
 
 
 def _ip_family(address: str) -> str:

@@ -21,22 +21,22 @@ def load_cookie(driver_config: Mapping[str, Any]) -> str:
 
     :raises OptionError: both options are given, or no cookie can be read.
     """
-    given, path = driver_config["cookie"], driver_config["cookie_file"]
-    if given and path:
+    inline, path = driver_config["cookie"], driver_config["cookie_file"]
+    if inline and path:
         raise OptionError("driver_config.cookie_file", "give cookie or cookie_file, not both")
-    if given:
-        if any(character > "\xff" for character in given):
+    if inline:
+        if any(character > "\xff" for character in inline):
             raise OptionError("driver_config.cookie", "an Erlang cookie cannot have characters outside Latin-1")
-        return str(given)
+        return str(inline)
     if path:
-        found = _read_cookie_file(os.path.expanduser(path))
-        if found is None:
+        cookie = _read_cookie_file(os.path.expanduser(path))
+        if cookie is None:
             raise OptionError("driver_config.cookie_file", f"there is no file {path!r}")
-        return found
+        return cookie
     for default in _default_cookie_files():
-        found = _read_cookie_file(default)
-        if found is not None:
-            return found
+        cookie = _read_cookie_file(default)
+        if cookie is not None:
+            return cookie
     raise OptionError(
         "driver_config.cookie",
         f"no cookie: set cookie or cookie_file, or make {_default_cookie_files()[0]!r} readable for this user",

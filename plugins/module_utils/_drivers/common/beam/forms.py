@@ -35,10 +35,10 @@ def tuple_of(*parts: Form) -> Form:
 
 
 def list_of(*parts: Form) -> Form:
-    found = EMPTY
+    form = EMPTY
     for part in reversed(parts):
-        found = (Atom("cons"), 0, part, found)
-    return found
+        form = (Atom("cons"), 0, part, form)
+    return form
 
 
 def call(module: str, function: str, *args: Form) -> Form:

@@ -78,8 +78,8 @@ class BeamMembers:
         """Return the views of the ``nodes`` that respond."""
         to_query = [node for node in nodes if node.name not in self._unreachable]
         await self.prepare(to_query, desired)
-        found = await asyncio.gather(*map(self._view_or_mark_unreachable, to_query))
-        return {view.observer: view for view in found if view}
+        results = await asyncio.gather(*map(self._view_or_mark_unreachable, to_query))
+        return {view.observer: view for view in results if view}
 
     def set_desired(self, desired: Sequence[Node]) -> frozenset[str]:
         """Keep the desired nodes, to locate nodes that are given by name alone. Return their names."""

@@ -44,10 +44,10 @@ class Transport:
         for node in nodes:
             by_host.setdefault(node.address or _host_of_node(node), []).append(node)
         shared = [host for host, on_host in by_host.items() if len(on_host) > 1]
-        found = await asyncio.gather(*(_query_epmd_ports(host, epmd_port) for host in shared))
+        ports_per_host = await asyncio.gather(*(_query_epmd_ports(host, epmd_port) for host in shared))
         self._ports = {
             node.name: ports[_short_name(node)]
-            for host, ports in zip(shared, found)
+            for host, ports in zip(shared, ports_per_host)
             for node in by_host[host]
             if _short_name(node) in ports
         }
@@ -81,10 +81,10 @@ async def _query_epmd_ports(host: str, epmd_port: int) -> dict[str, int]:
 
 def _all_addresses(node: Node) -> list[str]:
     """Return all addresses that the source has for a node."""
-    given = node.attributes.get(ADDRESSES)
-    if not isinstance(given, (list, tuple)):
+    listed = node.attributes.get(ADDRESSES)
+    if not isinstance(listed, (list, tuple)):
         return []
-    return [address for address in given[:_MAX_ADDRESSES] if isinstance(address, str)]
+    return [address for address in listed[:_MAX_ADDRESSES] if isinstance(address, str)]
 
 
 def _short_name(node: Node) -> str:

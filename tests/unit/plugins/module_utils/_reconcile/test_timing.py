@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import Source
-from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import loop_timing_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.timing import parse_loop_timing
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import NAMES
 
 
 def watches(strategy: str, watch: Any, duration: float = 0.0) -> bool:
     params = {"duration": duration, "interval": "30", "watch": watch}
-    return loop_timing_of(Source("chat", strategy, {}, True), params).watch
+    return parse_loop_timing(Source("chat", strategy, {}, True), params).watch
 
 
 @pytest.mark.parametrize("strategy", NAMES)
@@ -33,7 +33,9 @@ def test_watch_accepts_ansible_booleans(watch: Any) -> None:
 @pytest.mark.parametrize("duration", [0.0, 60.0])
 @pytest.mark.parametrize("strategy", ["dns", "static"])
 def test_watch_true_falls_back_to_polling_with_one_warning(strategy: str, duration: float) -> None:
-    pace = loop_timing_of(Source("chat", strategy, {}, True), {"duration": duration, "interval": "1m", "watch": True})
+    pace = parse_loop_timing(
+        Source("chat", strategy, {}, True), {"duration": duration, "interval": "1m", "watch": True}
+    )
     assert (pace.watch, pace.interval) == (False, 60)
     assert [strategy in warning and "polled" in warning for warning in pace.warnings] == [True]
 
