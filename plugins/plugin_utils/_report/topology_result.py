@@ -282,10 +282,10 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
     )
 
 
-def _stop_answer(given: Mapping[str, Any]) -> StopAnswer:
-    first = _mapping(next(iter(_list(given.get("reasons"))), None))
-    texts = (first.get("reason"), first.get("detail"), given.get("maintenance_until"))
-    return StopAnswer(given.get("ok") is True, *map(_text, texts))
+def _stop_answer(raw: Mapping[str, Any]) -> StopAnswer:
+    first = _mapping(next(iter(_list(raw.get("reasons"))), None))
+    texts = (first.get("reason"), first.get("detail"), raw.get("maintenance_until"))
+    return StopAnswer(raw.get("ok") is True, *map(_text, texts))
 
 
 def by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:
