@@ -35,7 +35,7 @@ options:
     type: str
   data:
     description: For V(next). The options of the topology and the log of its steps so far.
-    type: dict
+    type: raw
   allow:
     description: For V(check). The verdicts to accept in addition to V(whole).
     type: list
