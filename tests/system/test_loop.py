@@ -247,6 +247,6 @@ def test_interrupted_playbook_still_prints_its_summary_and_writes_the_page(
     for name in topologies:
         assert f"{name} " in output
         assert re.search(rf"{name} [\d:]+ ended: interrupted; whole, 3 of 3 nodes answer; ", output), output
-        assert f"  {name}: the run was interrupted" in output
+        assert f"  {name}: interrupted" in output
         assert f">{name}<" in page.read_text()
     assert "TOPOLOGY  VERDICT" in output
