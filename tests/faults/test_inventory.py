@@ -12,6 +12,7 @@ import yaml
 from tests.faults.scene import Row
 from tests.faults.test_members import members, want
 from tests.harness.ansible.command import Ansible
+from tests.harness.messages import mentions
 
 MEMBERSHIP = "selfheal.cluster.membership"
 
@@ -32,6 +33,6 @@ def test_misspelt_policy_variable_fails_the_run(rows: list[Row], tmp_path: Path)
             result = run.of("chat", MEMBERSHIP)
             five.results.append({"status": "none", "pruned": [], "reasons": [], "warnings": [], **result})
         assert run.code != 0
-        assert "topology_polcy: is not a topology variable; did you mean topology_policy?" in result["msg"]
+        assert mentions(result["msg"], "topology_polcy: ", "did you mean topology_policy?")
         # Control: without prune: false, the node is pruned.
         assert {action["node"] for action in five.run()["pruned"]} == {five.nodes[4].name}

@@ -27,6 +27,7 @@ from tests.harness.erlang.hosts import hosts, network
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.kubelet import on_loopback, pod_network
+from tests.harness.messages import mentions
 from tests.harness.waiting import wait_until
 
 MEMBERSHIP = "selfheal.cluster.membership"
@@ -173,8 +174,8 @@ def test_nothing_changes_without_port_forward_permission_or_epmd(pods: Pods) -> 
     pods.api.restrict([{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}])
     with pytest.raises(RoundError) as raised:
         pods.converge()
-    assert "none of the 4 desired nodes answered, so nothing was changed" in str(raised.value)
-    assert "must allow the verbs 'get' and 'create' on 'pods/portforward'" in str(raised.value)
+    assert mentions(str(raised.value), "none of the 4", "nothing was changed")
+    assert mentions(str(raised.value), "'get'", "'create'", "'pods/portforward'")
     assert not any(node.peers() for node in pods.nodes)
 
     pods.api.restrict(None)

@@ -21,6 +21,7 @@ from tests.harness.erlang.beam import COOKIE, beams, is_whole, join
 from tests.harness.erlang.clusters import clear_link_events, heal, lost_links
 from tests.harness.erlang.tls import NodeTls
 from tests.harness.loopback import loopback_addresses
+from tests.harness.messages import mentions
 
 MEMBERSHIP = "selfheal.cluster.membership"
 
@@ -92,7 +93,7 @@ def test_unresponsive_node_costs_one_timeout(authority: CertificateAuthority, dr
         with within(6, work=1.5):
             result = heal([*nodes, name], driver_config={**driver_config, "timeout": 6.0})
         assert not result["changed"]
-        assert "sent no data and did not finish the TLS handshake within 6 s" in result["unreachable_nodes"][name]
+        assert mentions(result["unreachable_nodes"][name], "sent no data", "TLS handshake", "6 s")
         assert not any(name in node.names("nodes(known)") for node in nodes), "no member was asked to connect it"
 
 

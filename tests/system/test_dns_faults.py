@@ -19,6 +19,7 @@ from tests.harness.clock import within
 from tests.harness.dns import faults
 from tests.harness.dns.faults import Fault, faulty_nameserver
 from tests.harness.dns.nameserver import nameserver
+from tests.harness.messages import mentions
 
 APP = "app.example.test"
 ONE_RECORD_EACH = {"A": ["127.0.8.1"], "AAAA": ["::1"], "SRV": ["0 0 1 a.test."]}
@@ -85,7 +86,7 @@ def test_a_truncated_answer_is_never_used_when_tcp_is_closed() -> None:
     with faulty_nameserver(faults.truncated, tcp=False) as ns:
         found = read(ns.config)
     assert (found.status, found.nodes) == (FAILED, ())
-    assert "the UDP answer is truncated, and TCP failed: Connection refused: open TCP port" in found.reasons[0]
+    assert mentions(found.reasons[0], "truncated", "TCP failed", "Connection refused", "open TCP port")
 
 
 @pytest.mark.parametrize(

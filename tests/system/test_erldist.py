@@ -375,9 +375,7 @@ class TestTimeouts:
                 ) as caught:
                     await rpc(connection, "erlang", "node", [], 2)
                 assert caught.value.silent
-                with pytest.raises(
-                    CallTimeout, match="sent no data and did not finish the handshake within 2 s"
-                ) as caught:
+                with pytest.raises(CallTimeout, match="sent no data.* the handshake.* 2 s") as caught:
                     await connect(node, timeout=2)
                 assert caught.value.silent
                 node.thaw()

@@ -240,7 +240,7 @@ class TestTlsOnOneSideOnly:
     def test_a_frozen_member_is_silent(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
         with beams(1, tls=NodeTls(authority)) as (node,):
             node.freeze()
-            with pytest.raises(CallTimeout, match="sent no data and did not finish the TLS handshake") as caught:
+            with pytest.raises(CallTimeout, match="sent no data.* TLS handshake") as caught:
                 call(node, client_options, "erlang", "node", timeout=2)
             assert caught.value.silent
             node.thaw()

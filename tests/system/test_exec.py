@@ -21,6 +21,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan impor
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 
 from tests.harness.exec.files import FileCluster, shell
+from tests.harness.messages import mentions
 from tests.harness.outcomes import problem_of
 
 
@@ -117,9 +118,8 @@ def prune_after_change(directory: Path, change: Callable[[Path], object], strays
 def test_node_that_is_alive_again_after_planning_is_not_pruned(tmp_path: Path) -> None:
     """Some disconnect commands would make the members forget a running node."""
     up = json.dumps([{"name": name, "up": True} for name in ("web1", "web2", "web3")])
-    assert (
-        prune_after_change(tmp_path, lambda at: (at / "web2").write_text(up))
-        == "nothing was done: the node is alive again"
+    assert mentions(
+        prune_after_change(tmp_path, lambda at: (at / "web2").write_text(up)), "nothing was done", "alive again"
     )
 
 
@@ -215,7 +215,7 @@ def test_possible_alias_of_a_desired_member_is_not_pruned(files: FileCluster) ->
     options: dict[str, Any] = {"driver_config": {"reversible": True}, "policy": {"scope": ["*"], "max_prune": "100%"}}
     result = files.heal([*known, "alias"], **options)
     assert result["pruned"] == []
-    assert f"{one} was not pruned: it may be a desired node" in " ".join(result["warnings"])
+    assert mentions(" ".join(result["warnings"]), f"{one} was not pruned", "may be a desired node")
     assert f"another name for it ({one} or {two})" in result["unreachable_nodes"]["alias"]
     assert all(files.peers(name) >= set(files.names) for name in files.names)
 

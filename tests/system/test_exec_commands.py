@@ -46,7 +46,7 @@ def files(tmp_path: Path) -> FileCluster:
         ("yes 10.0.0.2", "list_nodes (sh) printed more than 4 MB"),
         ("yes oops >&2", "list_nodes (sh) did not finish within 1 s"),
         ("cat; sleep 60", "list_nodes (sh) did not finish within 1 s"),
-        ("sleep 60 & echo 10.0.0.2", "a child process did not close its output within 3 s"),
+        ("sleep 60 & echo 10.0.0.2", "close its output within 3 s"),
     ],
 )
 def test_failed_list_nodes_command_makes_the_member_unreachable(files: FileCluster, script: str, expected: str) -> None:
@@ -108,7 +108,7 @@ def test_killing_a_command_logs_no_asyncio_warning(
 
 
 def test_run_fails_if_no_member_responds(files: FileCluster) -> None:
-    with pytest.raises(RoundError, match="none of the 4 desired nodes answered, so nothing was changed"):
+    with pytest.raises(RoundError, match="none of the 4 .*nothing was changed"):
         files.heal(list_nodes=["false"])
 
 

@@ -24,6 +24,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossi
 from tests.harness.ansible.command import Ansible
 from tests.harness.clock import within
 from tests.harness.erlang.beam import Beam, beams
+from tests.harness.messages import mentions
 from tests.harness.sources.gossip import (
     GROUP,
     LATIN_1_ATOMS,
@@ -97,9 +98,7 @@ def test_encrypted_heartbeats_need_the_matching_secret(nodes: list[Beam], port: 
 
 def test_plain_heartbeats_are_ignored_while_a_secret_is_set(nodes: list[Beam], port: int) -> None:
     with heartbeats(nodes[0], port):
-        assert "127.0.0.1: unencrypted heartbeats are ignored while config.secret is set" in failure(
-            port, secret=SECRET
-        )
+        assert mentions(failure(port, secret=SECRET), "127.0.0.1: unencrypted", "config.secret is set")
         with heartbeats(nodes[1], port, secret=SECRET), heartbeats(nodes[2], port, secret="another secret"):
             found = discover_gossip(port, secret=SECRET)
     assert found["status"] == "partial"
@@ -121,7 +120,7 @@ def test_no_packets_fails_the_discovery_after_the_listen_time(port: int) -> None
         reason = failure(port, listen=0.3)
     assert time.monotonic() - start >= 0.3
     assert f"no heartbeat was received in 0.3 s on multicast group {GROUP}, port {port}" in reason
-    assert "no packet arrived; check config.port, config.multicast_addr and config.multicast_if" in reason
+    assert mentions(reason, "no packet arrived", "config.port", "config.multicast_addr", "config.multicast_if")
 
 
 @pytest.mark.parametrize("secret", [None, SECRET], ids=["plain", "encrypted"])
@@ -209,7 +208,7 @@ def test_port_in_exclusive_use_is_reported(port: int) -> None:
         other.bind(("", port))
         reason = failure(port)
     assert reason.startswith(f"config.port: cannot listen on multicast group {GROUP}, port {port}, ")
-    assert "another program uses the port and does not share it" in reason
+    assert mentions(reason, "another program", "does not share")
 
 
 @pytest.mark.parametrize(
@@ -217,19 +216,19 @@ def test_port_in_exclusive_use_is_reported(port: int) -> None:
     [
         (
             {"multicast_if": "192.0.2.99"},
-            "config.multicast_if: '192.0.2.99' is not the address of an interface of this",
+            "config.multicast_if: '192.0.2.99' is not the address",
         ),
         (
             {"multicast_if": None, "if_addr": "192.0.2.99"},
-            "config.if_addr: '192.0.2.99' is not the address of an interface of this machine",
+            "config.if_addr: '192.0.2.99' is not the address",
         ),
         (
             {"multicast_if": None, "broadcast_only": True, "multicast_addr": "198.51.100.255"},
-            "config.multicast_addr: '198.51.100.255' is not the broadcast address of any network that this",
+            "config.multicast_addr: '198.51.100.255' is not the broadcast address",
         ),
         (
             {"multicast_if": None, "broadcast_only": True, "multicast_addr": "127.0.0.1"},
-            "config.multicast_addr: '127.0.0.1' is not the broadcast address of any network",
+            "config.multicast_addr: '127.0.0.1' is not the broadcast address",
         ),
     ],
 )

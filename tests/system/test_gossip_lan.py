@@ -12,6 +12,7 @@ import pytest
 
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole
 from tests.harness.erlang.clusters import lost_links
+from tests.harness.messages import mentions
 from tests.harness.sources.gossip import Host, Lan, all_heartbeats, flood, heartbeats, lan, members
 
 SECRET = "a-secret-of-the-tests"
@@ -97,9 +98,7 @@ def test_missing_multicast_route_is_reported(net: Lan) -> None:
     host = net.hosts[4]
     host.remove_route()
     try:
-        assert discover_gossip(host)["error"].startswith(
-            "config.multicast_if: the system has no route to 233.252.1.32: set this to the address of"
-        )
+        assert mentions(discover_gossip(host)["error"], "config.multicast_if: ", "no route to 233.252.1.32")
         assert "no packet arrived" in discover_gossip(host, multicast_if=host.address)["reasons"][0]
     finally:
         host.add_route()

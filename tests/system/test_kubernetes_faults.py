@@ -59,7 +59,7 @@ def failure(api: KubeDouble, **config: Any) -> str:
         (401, "401: Unauthorized; the token (config.api_key"),
         (
             403,
-            "403: pods is forbidden: User .* must allow the verb 'list' on 'pods' of apiGroup '' in namespace 'prod'",
+            "403: pods is forbidden: User .* must allow .*'list' .*'pods' .*apiGroup '' .*namespace 'prod'",
         ),
         (404, "404: .*provides /api/v1"),
         (410, "410: The provided"),

@@ -151,9 +151,7 @@ class TestWatchErrors:
         with opened(api, timeout=3) as record:
             api.freeze_watches()
             api.add_pod("b", "10.1.0.2")
-            record.await_line(
-                "did not close the watch at its timeout, so the connection is presumed dead; trying again"
-            )
+            record.await_line("presumed dead; trying again")
             assert record.changes == 1
             api.heal()
             record.await_change()

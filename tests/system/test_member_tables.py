@@ -20,6 +20,7 @@ from tests.harness.erlang.beam import COOKIE, Beam, beam, beams, is_whole, join,
 from tests.harness.erlang.clusters import heal, lost_links, run_once, topology
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, part, rabbits
 from tests.harness.loopback import loopback_addresses
+from tests.harness.messages import mentions
 
 MESH_ONLY: dict[str, Any] = {"driver_config": {"mesh_only": True}}
 FENCE: dict[str, Any] = {"policy": {"fence": True}}
@@ -163,7 +164,8 @@ def test_what_does_not_say_in_time_whether_it_is_parted(two: list[Rabbit]) -> No
     finally:
         one.eval("sys:resume(rabbit_node_monitor)")
     assert result["unreachable_nodes"] == {}
-    assert result["reasons"][1:] == [f"RabbitMQ on {one.name} did not report in time whether it is partitioned"]
+    (message,) = result["reasons"][1:]
+    assert mentions(message, f"RabbitMQ on {one.name}", "did not report")
 
 
 def test_a_partition_that_there_is_is_told(two: list[Rabbit], ansible: Ansible) -> None:

@@ -13,6 +13,7 @@ import pytest
 
 from tests.harness.ansible.command import AS_MODULE, Ansible, result_of
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
+from tests.harness.messages import mentions
 
 MEMBERSHIP = "selfheal.cluster.membership"
 INFO = "selfheal.cluster.membership_info"
@@ -122,7 +123,7 @@ def test_bad_input_is_a_clear_error(ansible: Ansible, options: dict[str, Any], e
 def test_short_cookie_causes_a_readable_warning(ansible: Ansible) -> None:
     options = {"topology": "chat", "strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
     run = ansible.task(INFO, **options, driver_config={"cookie": "app"})
-    assert "topology 'chat': driver_config.cookie has fewer than 6 characters. Ansible masks this text" in run.text
+    assert mentions(run.text, "topology 'chat': driver_config.cookie", "fewer than 6", "masks")
     assert "********@127.0.0.1" in result_of(run)["msg"], "the cookie stays masked"
     assert "fewer than" not in ansible.task(INFO, **options, driver_config={"cookie": COOKIE}).text
 

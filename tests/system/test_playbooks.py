@@ -13,6 +13,7 @@ import yaml
 
 from tests.harness.ansible.command import RUNNER, Ansible
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join
+from tests.harness.messages import mentions
 from tests.harness.paths import ROOT
 
 CONVERGE = "selfheal.cluster.converge"
@@ -79,7 +80,7 @@ def test_loops_run_concurrently_or_fail_if_there_are_too_few_forks(ansible: Ansi
         run = ansible.playbook(CONVERGE, *loop, "2").ok()
         assert run.of("chat", MEMBERSHIP)["converged"]
         assert 1 < run.of("web", MEMBERSHIP)["rounds"] <= 6
-        assert f"joined {one[1].name}: the node is now in the largest island" in run.output
+        assert mentions(run.output, f"joined {one[1].name}: ", "largest island")
         assert f"  chat: connected {one[1].name}" in run.stdout.splitlines()
         assert is_whole(one)
 

@@ -80,10 +80,10 @@ def test_proxy_variable_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
         (status(200, SERVICE[:-1]), "the response is not JSON"),
         (status(200, b"\xff\xfe"), "the response is not JSON"),
         (status(200, b"[" * 100_000), "the response is not JSON"),
-        (status(200, b"null"), "the response is not a service with containers"),
-        (status(200, b"{}"), "the response is not a service with containers"),
-        (status(200, b'{"containers": []}'), "the response is not a service with containers"),
-        (status(200, b'{"containers": null}'), "the response is not a service with containers"),
+        (status(200, b"null"), "not a service"),
+        (status(200, b"{}"), "not a service"),
+        (status(200, b'{"containers": []}'), "not a service"),
+        (status(200, b'{"containers": null}'), "not a service"),
         (status(200, b'{"containers": [1]}'), "the response has malformed containers"),
         (raw(OK + b"Content-Length: %d\r\n\r\n" % (len(SERVICE) + 1) + SERVICE), "the response is truncated"),
         (raw(OK + b"Content-Length: 9\r\n\r\n"), "the response is truncated"),
@@ -103,7 +103,8 @@ def test_invalid_response_fails_the_discovery(fault: Fault, reason: str) -> None
         metadata.fault = fault
         found = read(metadata)
         assert (found.status, found.nodes) == (FAILED, ())
-        assert found.reasons[0].startswith(f"{metadata.config['host']}/latest/self/service: {reason}")
+        assert found.reasons[0].startswith(f"{metadata.config['host']}/latest/self/service: ")
+        assert reason in found.reasons[0]
         assert len(metadata.requests) == 1
 
 

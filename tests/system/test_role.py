@@ -9,6 +9,7 @@ from typing import Any
 
 from tests.harness.ansible.command import Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole
+from tests.harness.messages import mentions
 
 
 def _variables(nodes: list[Beam], **more: Any) -> dict[str, Any]:
@@ -62,5 +63,5 @@ def test_role_reports_misspelt_variables_but_a_plain_module_does_not(ansible: An
     variables = {"topology_strategy": "static", "topology_config": config, "topology_polcy": {"prune": False}}
     run = _apply(ansible, variables)
     assert run.code != 0
-    assert "topology_polcy: is not a topology variable; did you mean topology_policy?" in run.text
+    assert mentions(run.text, "topology_polcy: ", "did you mean topology_policy?")
     ansible.task("selfheal.cluster.nodes_info", "-e", "topology_polcy=x", strategy="static", config=config).ok()

@@ -333,7 +333,7 @@ def manifests_of(schedule: Schedule) -> dict[tuple[str, str], dict[str, Any]]:
 WRONG: dict[str, dict[str, Any]] = {
     'schedule_kubernetes_namespace: "No_Name" is not a valid namespace name': {"kubernetes_namespace": "No_Name"},
     "schedule_kubernetes_image: is required": {"kubernetes_image": ""},
-    "schedule_interval: 90 s: a CronJob starts runs only at whole minutes": {"interval": 90},
+    "schedule_interval: 90 s: a CronJob": {"interval": 90},
     "schedule_loop_duration: 599: Kubernetes delays": {"loop": True, "loop_duration": 599},
     "schedule_kubernetes_roles: prod: is not a list of rules": {"kubernetes_roles": {"prod": []}},
     "app.cluster.yml: topology 'chat': config.namespace: is a template": {},

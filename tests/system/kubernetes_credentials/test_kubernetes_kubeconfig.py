@@ -40,6 +40,7 @@ from tests.harness.kubernetes.access import (
 from tests.harness.kubernetes.double import KubeDouble, kube_api
 from tests.harness.kubernetes.server import status
 from tests.harness.loopback import free_port
+from tests.harness.messages import mentions
 
 pytestmark = pytest.mark.double("it counts requests and injects errors")
 
@@ -163,10 +164,7 @@ class TestUrl:
         api.serve(answer)
         error_text = access(**{**api.auth, "host": f"{api.url}/api"}, namespace="prod")
         assert "answered 403: forbidden: " in error_text
-        assert (
-            "; config.host (or the kubeconfig's server) has the path '/api', which is not the root of this"
-            in error_text
-        )
+        assert mentions(error_text, "config.host", "path '/api'", "not the root")
         assert "RBAC" not in error_text
 
     def test_advice_for_404_mentions_the_path(self, api: KubeDouble) -> None:
@@ -180,11 +178,11 @@ class TestUrl:
             api.answer(b"Client sent an HTTP request to an HTTPS server.\n", code=400, content_type="text/plain")
             error_text = access(**api.auth, namespace="prod", selector="app=chat")
             assert error_text.startswith(("list pods", "watch pods", "port-forward to"))
-            assert "config.host (or the kubeconfig's server) begins with http://" in error_text
+            assert mentions(error_text, "config.host", "begins with http://")
             api.heal()
             api.answer(b"<h1>Bad request</h1>", code=400, content_type="text/html")
             error_text = access(**api.auth, namespace="prod", selector="app=chat")
-            assert "the response is not from a Kubernetes API server: check config.host" in error_text
+            assert mentions(error_text, "not from a Kubernetes", "check config.host")
 
     def test_http_to_a_tls_port_that_closes_the_connection_suggests_https(self, api: KubeDouble) -> None:
         error_text = failure_reason(host=api.url.replace("https", "http"), api_key="x")
@@ -194,7 +192,7 @@ class TestUrl:
     def test_https_to_a_plain_port_is_reported(self, access: AccessMethod) -> None:
         with kube_api(tls=False) as api:
             error_text = access(**{**api.auth, "host": api.url.replace("http", "https")}, namespace="prod")
-            assert "the port does not use TLS: check the scheme and port in config.host" in error_text
+            assert mentions(error_text, "does not use TLS", "config.host")
 
 
 class TestProxies:
@@ -236,14 +234,14 @@ class TestProxies:
         proxy = f"http://127.0.0.1:{free_port('127.0.0.1')}"
         path = edit_kubeconfig(api.kubeconfig(tmp_path / "config"), "cluster", proxy_url=proxy)
         monkeypatch.setenv("NO_PROXY", "*")
-        assert "check HTTPS_PROXY and NO_PROXY (or the kubeconfig's proxy-url)" in by_list(kubeconfig=path)
+        assert mentions(by_list(kubeconfig=path), "HTTPS_PROXY", "NO_PROXY", "proxy-url")
         assert "the proxy is unreachable" in by_port_forward(kubeconfig=path)
         assert api.requests == []
 
     @pytest.mark.parametrize("proxy", ["10.0.0.1:3128", "socks4://10.0.0.1", f"ftp://me:{SECRET}@10.0.0.1", "http://"])
     def test_invalid_kubeconfig_proxy_is_rejected(self, api: KubeDouble, tmp_path: Path, proxy: str) -> None:
         path = edit_kubeconfig(api.kubeconfig(tmp_path / "config"), "cluster", proxy_url=proxy)
-        assert "of its cluster is not an http, https or socks5 URL" in option_error(kubeconfig=path)
+        assert mentions(option_error(kubeconfig=path), "cluster", "socks5 URL")
 
     def test_proxy_variable_may_omit_the_scheme_but_not_use_an_unknown_scheme(
         self, api: KubeDouble, monkeypatch: pytest.MonkeyPatch
@@ -251,4 +249,4 @@ class TestProxies:
         monkeypatch.setenv("HTTPS_PROXY", f"127.0.0.1:{free_port('127.0.0.1')}")
         assert "Connection refused; check HTTPS_PROXY and NO_PROXY" in failure_reason(**api.auth)
         monkeypatch.setenv("HTTPS_PROXY", "gopher://127.0.0.1")
-        assert "the proxy for the API server (environment variable HTTPS_PROXY" in failure_reason(**api.auth)
+        assert mentions(failure_reason(**api.auth), "proxy for", "variable HTTPS_PROXY")

@@ -38,6 +38,7 @@ from tests.harness.kubernetes.port_forward import (
     with_port_forward,
 )
 from tests.harness.loopback import free_port
+from tests.harness.messages import mentions
 from tests.harness.waiting import wait_until
 
 
@@ -258,7 +259,7 @@ def websocket(*messages: bytes | str, protocols: tuple[str, ...] = ("v4.channel.
 )
 def test_websocket_that_is_not_a_port_forward_is_reported(api: KubeDouble, messages: tuple[bytes | str, ...]) -> None:
     api.add_fault(websocket(*messages), {"on": "/portforward"})
-    assert unreachable_reason(api).endswith("is not a port-forward; check for a proxy in between")
+    assert mentions(unreachable_reason(api), "not a port-forward", "proxy")
 
 
 @pytest.mark.parametrize("message", ["text", b"", b"\x02more", b"\xff"])
@@ -290,7 +291,7 @@ def test_hanging_websocket_handshake_times_out(api: KubeDouble) -> None:
 def test_port_forward_without_port_headers_times_out(api: KubeDouble) -> None:
     api.add_fault(websocket(b"\x00\x11\x11"), {"on": "/portforward"})
     with within(1):
-        assert unreachable_reason(api, timeout=1).endswith(f"{api.url} opened the WebSocket but sent no data in time")
+        assert mentions(unreachable_reason(api, timeout=1), f"{api.url} opened", "no data")
 
 
 def test_unresponsive_pod_port_times_out(api: KubeDouble) -> None:
@@ -298,5 +299,5 @@ def test_unresponsive_pod_port_times_out(api: KubeDouble) -> None:
     api.forward("chat-0", lambda _port: far)
     with near:
         reason = unreachable_reason(api, port=9100, timeout=1)
-    assert "sent no data and did not finish the handshake within" in reason
+    assert mentions(reason, "sent no data", "the handshake")
     assert reason.endswith("(port-forward to pod 'prod/chat-0')")

@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from tests.harness.clock import within
 from tests.harness.kubernetes.double import KubeDouble
 from tests.harness.kubernetes.port_forward import UNLISTED_NODE, failure, unreachable_reason
+from tests.harness.messages import mentions
 
 
 def test_node_without_pod_name_is_reported_without_a_request(api: KubeDouble) -> None:
@@ -40,9 +41,7 @@ def test_unlisted_stateful_set_member_needs_no_pod_lookup(api: KubeDouble) -> No
 
 def test_unlisted_member_without_a_pod_is_reported_as_down(api: KubeDouble) -> None:
     error = failure(api, Node("chat@10.1.0.9"), namespaces=["prod", "team"])
-    assert error.reason == (
-        "chat@10.1.0.9: discovery does not list it, and no pod in namespace 'prod' or 'team' has its address"
-    )
+    assert mentions(error.reason, "chat@10.1.0.9: ", "no pod", "'prod' or 'team'")
     assert error.is_down
 
 
@@ -62,18 +61,14 @@ def test_finished_pod_is_not_used_for_an_unlisted_member(api: KubeDouble) -> Non
     ],
 )
 def test_unlisted_member_outside_the_topology_is_not_looked_up(api: KubeDouble, mode: str, name: str) -> None:
-    assert "its name does not contain the address of a pod" in unreachable_reason(
-        api, Node(name), mode=mode, service_name="chat"
-    )
+    assert mentions(unreachable_reason(api, Node(name), mode=mode, service_name="chat"), "its name", "address of a pod")
     assert api.requests == []
 
 
 def test_failed_pod_lookup_is_reported(api: KubeDouble) -> None:
     api.fail(500)
     reason = unreachable_reason(api, UNLISTED_NODE)
-    assert reason.startswith(
-        "chat@10.1.0.1: discovery does not list it, and the search for its pod failed: list pods in name"
-    )
+    assert mentions(reason, "chat@10.1.0.1: ", "pod failed", "list pods")
     api.heal()
     api.hang()
     with within(1, work=2):

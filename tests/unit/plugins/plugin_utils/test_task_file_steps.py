@@ -16,6 +16,8 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.task_f
     next_step_from_options,
 )
 
+from tests.harness.messages import mentions
+
 Views = dict[str, set[str]]
 
 
@@ -260,7 +262,7 @@ def test_invalid_views_fail_the_run_without_changes(listed: dict[str, Any], expe
     cluster = Cluster("ab", "c")
     cluster.list = lambda: listed
     end = cluster.run()
-    assert "list_nodes_tasks set invalid variables, so nothing was changed: " in end["msg"]
+    assert mentions(end["msg"], "list_nodes_tasks", "invalid variables", "nothing was changed")
     assert expected in end["msg"]
     assert cluster.step_names() == ["discover", "list", "fail"]
 

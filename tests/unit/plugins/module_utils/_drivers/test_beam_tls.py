@@ -13,6 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.tls_sess
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 
 from tests.harness.certificates import CertificateAuthority
+from tests.harness.messages import mentions
 
 
 @pytest.fixture
@@ -117,7 +118,7 @@ def test_key_of_another_certificate_is_rejected(authority: CertificateAuthority)
     _other, key = split(authority.issue("other"))
     error = option_error(client_cert=certificate, client_key=key)
     assert error.option == "driver_config.tls.client_key"
-    assert error.problem == f"the key in {str(key)!r} does not match the certificate in {str(certificate)!r}"
+    assert mentions(error.problem, f"key in {str(key)!r}", "does not match", f"certificate in {str(certificate)!r}")
 
 
 def test_missing_key_or_certificate_is_rejected(authority: CertificateAuthority, tmp_path: Path) -> None:

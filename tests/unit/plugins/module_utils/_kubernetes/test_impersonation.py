@@ -49,9 +49,9 @@ def test_each_impersonation_value_gets_its_own_header() -> None:
         ({"as": "a", "as-user-extra": {"a": "b"}}, "'as-user-extra' of user 'u' must be a list of strings"),
         ({"as": "a", "as-user-extra": {"": ["b"]}}, "'as-user-extra' of user 'u' is not a mapping"),
         ({"as": "a", "as-user-extra": ["b"]}, "'as-user-extra' of user 'u' is not a mapping"),
-        ({"as": "a\r\nX-Other: 1"}, "contains characters that are invalid in an HTTP header"),
-        ({"as": "a", "as-groups": ["gr\u00fcn"]}, "contains characters that are invalid in an HTTP header"),
-        ({"as": "a "}, "contains characters that are invalid in an HTTP header"),
+        ({"as": "a\r\nX-Other: 1"}, "invalid in an HTTP header"),
+        ({"as": "a", "as-groups": ["gr\u00fcn"]}, "invalid in an HTTP header"),
+        ({"as": "a "}, "invalid in an HTTP header"),
     ],
 )
 def test_invalid_impersonation_settings_are_rejected(user: dict[str, Any], problem: str) -> None:

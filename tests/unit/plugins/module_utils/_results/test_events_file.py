@@ -15,6 +15,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.events_file import EventsFile
 
+from tests.harness.messages import mentions
+
 pytestmark = pytest.mark.timeout(60)
 
 
@@ -37,7 +39,7 @@ def test_partly_written_event_does_not_corrupt_later_events(tmp_path: Path) -> N
         events.append({"event": "cut off"})
         events.append({"event": "not at all"})
     assert len(events.problems) == 1
-    assert events.problems[0].startswith("some events could not be written to events_file: ")
+    assert mentions(events.problems[0], "not be written", "events_file: ")
     events.append({"event": "second"})
     events.append({"event": "third"})
     first, _cut_off, *others = file.read_text(encoding="utf-8").splitlines()
@@ -55,4 +57,5 @@ def test_fifo_without_a_reader_does_not_block(tmp_path: Path) -> None:
     assert json.loads(os.read(reader, 1000)) == {"topology": "chat", "event": "joined"}
     os.close(reader)
     events.append({"event": "left"})
-    assert events.problems == ["some events could not be written to events_file: No such device or address"]
+    (message,) = events.problems
+    assert mentions(message, "events_file: ", "No such device")

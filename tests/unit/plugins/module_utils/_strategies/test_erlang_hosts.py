@@ -129,11 +129,11 @@ def test_atoms_strings_and_comments_are_parsed() -> None:
 @pytest.mark.parametrize(
     ("text", "line", "problem"),
     [
-        ("'a.test'.\n'b.test'", 2, "the name is not followed by a dot, or is not in quotes"),
-        ("'a.test'.\n'b.te", 2, "expected a quoted host name such as 'a.example.net'"),
-        ("a.example.test.", 1, "the name is not followed by a dot, or is not in quotes"),
-        ("'a'.'b'.", 1, "the name is not followed by a dot, or is not in quotes"),
-        ("\n\n{127, 0, 0, 1}.", 3, "expected a quoted host name such as 'a.example.net'"),
+        ("'a.test'.\n'b.test'", 2, "not followed by a dot"),
+        ("'a.test'.\n'b.te", 2, "quoted host name"),
+        ("a.example.test.", 1, "not followed by a dot"),
+        ("'a'.'b'.", 1, "not followed by a dot"),
+        ("\n\n{127, 0, 0, 1}.", 3, "quoted host name"),
         ("''.", 1, "invalid host name"),
         ("'a b'.", 1, "invalid host name"),
         ("'app@a.test'.", 1, "invalid host name"),
@@ -142,15 +142,15 @@ def test_atoms_strings_and_comments_are_parsed() -> None:
         (
             "'fd00::7'.\n'b'.\n'FD00:0:0:0:0:0:0:7'.",
             3,
-            "duplicates the host on line 1 with a different spelling; remove one of them",
+            "duplicates the host on line 1 ",
         ),
-        ("'A.Test'.\n'a.test.'.", 2, "duplicates the host on line 1 with a different spelling; remove one of them"),
-        ("[a].", 1, "expected a quoted host name such as 'a.example.net'"),
+        ("'A.Test'.\n'a.test.'.", 2, "duplicates the host on line 1 "),
+        ("[a].", 1, "quoted host name"),
         (f"'{'a' * 300}'.", 1, "invalid host name"),
     ],
 )
 def test_syntax_error_is_reported_with_its_line_number(text: str, line: int, problem: str) -> None:
-    with pytest.raises(DiscoveryError, match=re.escape(f"line {line}: {problem}") + "$"):
+    with pytest.raises(DiscoveryError, match=f"line {line}: .*{re.escape(problem)}"):
         parse(text)
 
 

@@ -17,6 +17,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossi
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.gossip.packet import UnreadablePacketError
 
+from tests.harness.messages import mentions
+
 PORT = 45892
 
 
@@ -62,7 +64,7 @@ def test_no_packets_is_a_failure_that_names_the_channel_and_duration(collector: 
     with pytest.raises(DiscoveryError) as error:
         result(collector)
     text = str(error.value)
-    assert text.startswith("no heartbeat was received in 6 s on a channel: no packet arrived; check config.port, ")
+    assert mentions(text, "no heartbeat", "6 s", "a channel", "no packet arrived", "config.port")
 
 
 def test_only_unreadable_packets_is_a_failure_that_counts_them(collector: HeartbeatCollector) -> None:

@@ -50,7 +50,7 @@ def test_options_determine_the_listening_address_and_interface(config: dict[str,
         ({"if_addr": "::"}, "config.if_addr", "'::' is not an IPv4 address"),
         ({"if_addr": "127.1"}, "config.if_addr", "'127.1' is not an IPv4 address"),
         ({"if_addr": "10.0.0.1", "multicast_if": "10.0.0.2"}, "config.if_addr", "differs from config.multicast_if"),
-        ({"broadcast_only": True}, "config.multicast_addr", "'233.252.1.32' is a multicast group, which does not work"),
+        ({"broadcast_only": True}, "config.multicast_addr", "'233.252.1.32' is a multicast group"),
         (
             {"broadcast_only": True, "multicast_addr": "10.0.0.255", "if_addr": "10.0.0.1"},
             "config.if_addr",

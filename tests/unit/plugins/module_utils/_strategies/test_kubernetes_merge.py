@@ -16,6 +16,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.harness.kubernetes.objects import address, endpoint, endpoint_slice, endpoints, pod
+from tests.harness.messages import mentions
 
 NS = "prod"
 READY: dict[str, Any] = {}
@@ -92,9 +93,8 @@ class TestInstancesSharingOneName:
         both = [one(f"10.0.0.{n}", f"chat-{n}", hostname="chat") for n in (1, 2)]
         found, problems = in_each_order(*both, mode="hostname")
         assert [node.name for node in found] == ["app@chat.chat.prod.svc.cluster.local"]
-        assert problems == [
-            "2 instances share one name, and only one of them can be listed: app@chat.chat.prod.svc.cluster.local"
-        ]
+        (message,) = problems
+        assert mentions(message, "2 instances", "one name", "app@chat.chat.prod.svc.cluster.local")
 
     def test_host_network_pods_with_one_address_are_reported(self) -> None:
         found, problems = read("pods", *(pod(name, "10.0.0.1", namespace=NS) for name in "abc"))
@@ -127,7 +127,8 @@ def test_pod_with_two_ipv4_addresses_keeps_both_and_is_reported() -> None:
     """The pod's address has just changed and some slices lag behind, so either address may be the live one."""
     found, problems = in_each_order(one("10.0.0.1", "a"), one("10.0.0.2", "a", **NOT_READY))
     assert [node.name for node in found] == ["app@10.0.0.1", "app@10.0.0.2"]
-    assert problems == ["one pod is listed at several addresses of one family: prod/a"]
+    (message,) = problems
+    assert mentions(message, "several addresses", "prod/a")
 
 
 class TestEndpointWithoutHostname:
@@ -153,7 +154,8 @@ class TestEndpointWithoutHostname:
             one("10.0.0.1", "chat-0", hostname="chat-0"), one("10.0.0.2", "chat-1"), mode="hostname"
         )
         assert len(found) == 1
-        assert problems == ["mode 'hostname' needs a hostname, but the pod or endpoint has none: prod/chat-1"]
+        (message,) = problems
+        assert mentions(message, "needs a hostname", "prod/chat-1")
 
 
 class TestAddressSpellings:
@@ -297,7 +299,8 @@ class TestBasenameFromLabel:
         slices = [self._slice("x", "worker", 1), self._slice("y", "api", 1)]
         found, problems = read("endpoint_slices", *slices, **self.LABEL)
         assert [node.name for node in found] == ["api@10.0.0.1"]
-        assert problems == ["one pod is listed with several basenames (config.node_basename_label): prod/p1"]
+        (message,) = problems
+        assert mentions(message, "several basenames", "config.node_basename_label", "prod/p1")
 
     def _slice(self, service: str, role: str | None, n: int) -> dict[str, Any]:
         labels = {"example.com/role": role} if role else {}

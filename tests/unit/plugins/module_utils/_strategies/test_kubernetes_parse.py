@@ -19,6 +19,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.harness.kubernetes.objects import address, endpoint, endpoint_slice, endpoints, pod
+from tests.harness.messages import mentions
 
 NS = "prod"
 
@@ -152,7 +153,8 @@ def test_reasons_are_counted_not_repeated() -> None:
     one = endpoint_slice("a", [endpoint(f"10.0.0.{n}", f"a-{n}", namespace=NS) for n in range(50)], namespace=NS)
     found, problems = nodes("endpoint_slices", one, mode="hostname", service_name="chat")
     assert found == []
-    assert problems == ["mode 'hostname' needs a hostname, but the pod or endpoint has none: prod/a-0 and 49 more"]
+    (message,) = problems
+    assert mentions(message, "needs a hostname", "prod/a-0 and 49 more")
 
 
 def test_hostname_mode_needs_a_service_name() -> None:

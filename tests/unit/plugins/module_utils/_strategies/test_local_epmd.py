@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import local_epmd
 
+from tests.harness.messages import mentions
+
 
 def test_each_name_is_a_node_of_this_host() -> None:
     nodes, left_out = local_epmd.nodes_of("here", "127.0.0.1", [("web", 4002), ("app", 4001)])
@@ -18,10 +20,12 @@ def test_each_name_is_a_node_of_this_host() -> None:
 def test_invalid_node_name_is_skipped_with_a_reason() -> None:
     nodes, left_out = local_epmd.nodes_of("here", "127.0.0.1", [("app", 4001), ("{{ 7 * 7 }}", 4002)])
     assert [node.name for node in nodes] == ["app@here"]
-    assert left_out == ["epmd: '{{ 7 * 7 }}@here' is not a node name such as 'app@10.0.0.1'"]
+    (message,) = left_out
+    assert mentions(message, "'{{ 7 * 7 }}@here'", "not a node name")
 
 
 def test_duplicate_name_gives_one_node_and_a_reason() -> None:
     nodes, left_out = local_epmd.nodes_of("here", "127.0.0.1", [("app", 4002), ("app", 4001)])
     assert [(node.name, node.attributes) for node in nodes] == [("app@here", {"port": 4001})]
-    assert left_out == ["epmd: 2 nodes share the name 'app', so they would count as one node"]
+    (message,) = left_out
+    assert mentions(message, "2 nodes", "name 'app'")

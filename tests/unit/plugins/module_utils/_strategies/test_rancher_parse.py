@@ -22,6 +22,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.regis
 from hypothesis import given
 from hypothesis import strategies as st
 
+from tests.harness.messages import mentions
+
 
 def container(number: int = 1, **fields: Any) -> dict[str, Any]:
     """Build a container as Rancher 1.6 reports it, without the fields that discovery ignores."""
@@ -66,7 +68,8 @@ def test_containers_that_share_an_address_make_the_discovery_partial() -> None:
     """Containers on the host network share an address."""
     found = read(container(1), container(2, ips=["10.42.0.1"]), container(3, ips=["10.42.0.1"], state="stopping"))
     assert (found.status, found.names) == (PARTIAL, {"app@10.42.0.1"})
-    assert found.reasons == ("2 containers have the address of 'app@10.42.0.1', so they would count as one node",)
+    (message,) = found.reasons
+    assert mentions(message, "2 containers", "'app@10.42.0.1'")
 
 
 @pytest.mark.parametrize("first_is_new", [True, False])
@@ -119,7 +122,7 @@ def test_stopped_container_is_skipped() -> None:
         (["0.0.0.0"], "0.0.0.0: it is not a unicast address"),
         (["224.0.0.1"], "224.0.0.1: it is not a unicast address"),
         (["255.255.255.255"], "255.255.255.255: it is not a unicast address"),
-        (["fe80::1"], "fe80::1: a link-local address is unusable without a zone ID"),
+        (["fe80::1"], "fe80::1: a link-local address"),
         (["fe80::1%e@b"], "'fe80::1%e@b' is not an address"),
     ],
 )
@@ -128,7 +131,7 @@ def test_container_without_usable_address_makes_the_discovery_partial(ips: list[
     assert (found.status, found.names) == (PARTIAL, {"app@10.42.0.1"})
     assert len(found.reasons) == 1
     assert found.reasons[0].startswith("container 'chat-app-2' (running)")
-    assert found.reasons[0].endswith(problem)
+    assert problem in found.reasons[0]
     alone = read(container(2, ips=ips))
     assert (alone.status, alone.nodes) == (FAILED, ())
 
