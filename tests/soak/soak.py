@@ -155,7 +155,7 @@ class Soak:
                 last = f"{result['verdict']}\n{messages_of(result)}" if result else "it did not end"
                 raise Violation(f"not whole {_RECOVERY:g} s after the faults ended. The last run: {last}")
             if result and before and not result["changed"] and result["refused"] == before["refused"]:
-                for remedy in self._system.apply_remedies(result, self._listed, self._options):
+                for remedy in self._system.apply_remedies(result, list(self._servers.values()), self._options):
                     self._log(f"  remedy: {remedy}")
                     self.counts["remedies"] += 1
             before = result

@@ -50,9 +50,10 @@ class System(ABC):
         """Do what the topology's hooks would do after each run, such as starting a member that was added."""
 
     @abstractmethod
-    def apply_remedies(self, result: Result, listed: Sequence[Server], options: Options) -> Iterator[str]:
+    def apply_remedies(self, result: Result, servers: Sequence[Server], options: Options) -> Iterator[str]:
         """Act as an operator who does what the messages of a run advise, and nothing else. Yield each action.
 
+        :param servers: the listed servers, and those that were unlisted since the cluster was last whole.
         :param options: the options of the next runs, which a remedy may change until the cluster is whole.
         """
 

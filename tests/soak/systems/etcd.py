@@ -62,16 +62,16 @@ class Etcd(System):
                 self._environments[server.name] = member["start"]
                 self._start(server)
 
-    def apply_remedies(self, result: Result, listed: Sequence[Server], options: Options) -> Iterator[str]:
+    def apply_remedies(self, result: Result, servers: Sequence[Server], options: Options) -> Iterator[str]:
         for line in messages_of(result).splitlines():
-            for server in listed:
+            for server in servers:
                 # The operator knows whose disk is gone, but takes the id from the message.
                 member_id = self._ids.get(server.address, "")
                 is_empty = server.lost_data and not server.is_started
                 is_advised = member_id in re.findall(r"\w+", line) and "driver_config.lost" in line
-                if is_empty and is_advised and options["driver_config"].get("lost") != [member_id]:
-                    options["driver_config"]["lost"] = [member_id]
-                    yield f"set driver_config.lost to {member_id}"
+                if is_empty and is_advised and member_id not in options["driver_config"].get("lost", ()):
+                    options["driver_config"].setdefault("lost", []).append(member_id)
+                    yield f"add {member_id} to driver_config.lost"
 
     def voting_groups(self, server: Server) -> VotingGroups:
         try:

@@ -85,14 +85,14 @@ class RabbitMQ(System):
     def after_run(self, result: Result, listed: Sequence[Server]) -> None:
         """Nodes run before they join, so there is nothing to start."""
 
-    def apply_remedies(self, result: Result, listed: Sequence[Server], options: Options) -> Iterator[str]:
+    def apply_remedies(self, result: Result, servers: Sequence[Server], options: Options) -> Iterator[str]:
         messages = messages_of(result)
         if "policy.silent_is_dead" in messages and not options["policy"].get("silent_is_dead"):
             options["policy"]["silent_is_dead"] = True
             yield "set policy.silent_is_dead"
         if "partitioned" in result["verdict_reasons"]:
             # The guide's remedy for this verdict. Mnesia does not recover from a partition by itself.
-            members = [server for server in listed if self.voting_groups(server)]
+            members = [server for server in servers if self.voting_groups(server)]
             sides = [_addresses_in(_evaluate(one, "mnesia:system_info(running_db_nodes)")) for one in members]
             winners = max(sides, key=lambda side: (sides.count(side), len(side)), default=frozenset())
             losers = [server for server, side in zip(members, sides) if side != winners]
@@ -100,7 +100,7 @@ class RabbitMQ(System):
                 for server in losers or members[1:]:
                     _evaluate(server, f"rabbit:{function}()", 60)
                     yield f"{function}_app on {server.name}"
-        for server in listed:
+        for server in servers:
             is_advised = "start_app" in result["unreachable_nodes"].get(_node(server), "")
             if is_advised and _evaluate(server, "rabbit:is_booting()") == "false":
                 _evaluate(server, "rabbit:start()", 60)
