@@ -151,7 +151,7 @@ class TestResuming:
             wait_until(lambda: len(requests(api)[1]) == 2, WAIT_TIMEOUT, "the next watch")
             api.add_pod("b", "10.1.0.2")
             assert record.changes == 1
-            record.await_line("gave no answer within 3 s")
+            record.await_line("did not respond within 3 s")
             record.await_change()
             record.await_line("works again")
 

@@ -164,7 +164,7 @@ class WatchAttempt:
     def _timeout_error(self, connection: ApiConnection) -> WatchTimeoutError:
         if self.opened_at is None:
             return WatchTimeoutError(
-                f"{self._listing.describe('watch')}: {connection.host} gave no answer within "
+                f"{self._listing.describe('watch')}: {connection.host} did not respond within "
                 f"{self._listing.timeout:g} s (config.timeout)"
             )
         return WatchTimeoutError(

@@ -186,8 +186,8 @@ class AbsenceCounter:
             if other:
                 polls.sampled_until = now + _DAY
                 polls.proof = (
-                    f"{one.name} and {other.name} took turns disappearing from the source while both were running, so "
-                    "the source returns only samples of its nodes. Nothing is pruned for one day after this was "
+                    f"{one.name} and {other.name} were missing from the source alternately while both were running, so "
+                    "each answer of the source lists only some nodes. Nothing is pruned for one day after this was "
                     "detected. If every answer does list all nodes, set policy.absent_for: 0"
                 )
                 polls.returns.clear()

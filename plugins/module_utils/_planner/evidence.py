@@ -114,7 +114,7 @@ def _merge_discoveries(discoveries: Sequence[Discovery], first_only: str, then_o
     newest_first = [node for discovery in reversed(discoveries) for node in discovery.nodes]
     reason = (
         f"consecutive answers list different nodes ({first_only} only in one, {then_only} only in a later one). "
-        "Either the source returns only samples of its nodes, or its list is changing right now. Pruning waits until "
+        "Either each answer lists only some of the nodes, or the list is changing right now. Pruning waits until "
         "the answers are consistent"
     )
     last = discoveries[-1]

@@ -246,9 +246,9 @@ def _refused_until_absent(name: str, observation: Observation, policy: Policy, a
     counted = f"counted as absent for {missing:.0f} s of the {needed:.0f} s that policy.absent_for requires"
     if not absence.clock:
         detail = (
-            f"{counted}. Without a state directory, each run counts from zero. Set the option memory, or use a "
-            "duration that covers the period and at least four discoveries. If every answer of the source lists all "
-            "nodes, set policy.absent_for: 0"
+            f"{counted}. Without a state directory, each run counts from zero. Set the option memory, or run a loop "
+            "whose duration covers policy.absent_for and at least four discoveries. If every answer of the source "
+            "lists all nodes, set policy.absent_for: 0"
         )
         return _refuse_prune(name, Reason.NOT_YET, detail)
     since = (

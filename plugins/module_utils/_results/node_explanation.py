@@ -189,7 +189,7 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
     first = actions[0]
     if first.node != name:
         return (
-            f"connect {abbreviate_names(action.node for action in actions)} from here: {first.detail or first.reason}"
+            f"connect it to {abbreviate_names(action.node for action in actions)}: {first.detail or first.reason}"
         )
     observers = abbreviate_names(str(action.observer) for action in actions if action.kind == CONNECT)
     word = {

@@ -21,7 +21,7 @@ from .._model.reasons import Reason
 from .base import Obstacle
 
 _MAX_NAMES = 3
-_NEVER_SAFE = "A stop can never be safe with so few: add more, or accept the outage with force"
+_NEVER_SAFE = "With so few, every stop causes an outage. Add more, or set force: true to accept the outage"
 
 
 class StopDecision(NamedTuple):
