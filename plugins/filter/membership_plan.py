@@ -134,13 +134,13 @@ def _require_mapping(argument: str, value: Any) -> Mapping[str, Any]:
 
 
 def _plan_as_dict(planned: Plan) -> dict[str, Any]:
-    def lines(*keys: str, of: Any) -> list[dict[str, Any]]:
+    def action_dicts(*keys: str, of: Any) -> list[dict[str, Any]]:
         return [{**{key: getattr(action, key) for key in keys}, "reason": action.reason.value} for action in of]
 
     return {
-        "connect": lines("observer", "node", "reason", "detail", of=planned.connects),
-        "prune": lines("observer", "node", "reason", "detail", of=planned.prunes),
-        "keep": lines("node", "reason", "detail", of=planned.of(KEEP)),
+        "connect": action_dicts("observer", "node", "reason", "detail", of=planned.connects),
+        "prune": action_dicts("observer", "node", "reason", "detail", of=planned.prunes),
+        "keep": action_dicts("node", "reason", "detail", of=planned.of(KEEP)),
         "refused": [
             {"node": action.node, "action": action.refused, "reason": action.reason.value, "detail": action.detail}
             for action in planned.refusals

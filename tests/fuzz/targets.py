@@ -171,7 +171,7 @@ def kubernetes_watch(data: bytes) -> bool:
 
 
 def etcd_status(data: bytes) -> bool:
-    return _etcd(etcd_answers.status_in, data)
+    return _etcd(etcd_answers.parse_status, data)
 
 
 def etcd_members(data: bytes) -> bool:

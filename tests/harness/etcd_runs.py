@@ -11,7 +11,7 @@ from typing import Any
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import converge
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment, now
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, open_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, open_state
 
 from tests.harness.erlang.clusters import with_warnings
 from tests.harness.etcd import Member
@@ -33,7 +33,7 @@ def heal(
         **options,
     }
     topology = topology_of(params)
-    state = open_state(topology, str(nodes[0].directory.parent / "memory"), backend=Backend(clock=clock))
+    state = open_state(topology, str(nodes[0].directory.parent / "memory"), backend=StateBackend(clock=clock))
     return with_warnings(converge(topology, check, 5, state=state))
 
 

@@ -160,7 +160,7 @@ class TestWatchErrors:
     def test_hanging_or_slow_server_times_out_and_the_watch_recovers(self, api: KubeDouble, fault: str) -> None:
         getattr(api, fault)()
         with watching(params_of(api, timeout=2)) as record:
-            record.await_line("no answer within 2 s (config.timeout); trying again")
+            record.await_line("did not respond within 2 s (config.timeout); trying again")
             api.heal()
             record.await_line("works again")
 

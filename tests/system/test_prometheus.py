@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import STATUSES
 
@@ -52,7 +52,7 @@ def test_example_alerts_are_valid_and_pass_their_unit_tests() -> None:
 
 
 def test_alerts_and_dashboard_use_only_existing_metrics(dashboard: dict[str, Any]) -> None:
-    written = _metrics(metrics([parse_result("chat", result([names(3)], connected=[], pruned=[]))]))
+    written = _metrics(format_metrics([parse_result("chat", result([names(3)], connected=[], pruned=[]))]))
     (topologies,) = (one["query"]["query"] for one in dashboard["templating"]["list"] if one["name"] == "topology")
     for queries in (" ".join(_alerts()), " ".join(_panel_queries(dashboard)), topologies):
         assert _metrics(queries)

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import render_page
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
@@ -269,5 +269,7 @@ def test_page_fits_phone_and_desktop_in_both_themes_and_runs_no_script(chromium:
 
 
 def test_metrics_with_hostile_names_stay_valid(files: Files) -> None:
-    files.metrics.write_text(metrics([parse_result(HOSTILE + "\\", result([names(3)])), parse_result("plain", {})]))
+    files.metrics.write_text(
+        format_metrics([parse_result(HOSTILE + "\\", result([names(3)])), parse_result("plain", {})])
+    )
     assert any("</script>" in key for key in files.samples())

@@ -34,7 +34,7 @@ from .common.atomic import apply_and_report
 from .common.member_lists import ClusterSnapshot, Member, NodePorts, R, authoritative_report, host_of, is_foreign
 from .common.polling import observe_until_settled, poll_until
 
-_POLL = 0.5
+_POLL_SECONDS = 0.5
 _RETRY_POLL = 0.25
 _FALLBACK_DELAY = 0.25
 """Seconds after which a member that has not responded is also queried at its own address, so both waits overlap."""
@@ -162,7 +162,9 @@ class TableDriver(Driver, Generic[R]):
         main = self.choose_list(reports.values())
         if not main:
             self.store_reports((), {})
-            return Observation({}, {**unreachable, **dict.fromkeys(reports, Unreachable(_no_list(reports)))})
+            return Observation(
+                {}, {**unreachable, **dict.fromkeys(reports, Unreachable(_why_no_authoritative_list(reports)))}
+            )
         nodes = {node.name: node for node in desired}
         strangers = {name: report for name, report in reports.items() if self.is_foreign(report, main)}
         inside = {name: report for name, report in reports.items() if name not in strangers}
@@ -172,14 +174,14 @@ class TableDriver(Driver, Generic[R]):
             report.connected is None or main.ids <= {number, *report.connected}
             for number, (_node, report) in responding.items()
         )
-        hosts = {*map(host_of, desired), *_hosts(main.members)} if silent or not is_complete else ()
+        hosts = {*map(host_of, desired), *_member_hosts(main.members)} if silent or not is_complete else ()
         snapshot = ClusterSnapshot(
             main,
             inside,
             {number: report for number, (_node, report) in others.items()},
             strangers,
-            addresses=await self._resolve(hosts) if hosts else {},
-            connected={} if is_complete else await self._connections(responding),
+            addresses=await self._resolve_hosts(hosts) if hosts else {},
+            connected={} if is_complete else await self._read_peer_connections(responding),
             lost=self._lost,
             refusing={
                 node.name: node for node in silent if node.name in unreachable and unreachable[node.name].refused
@@ -217,7 +219,7 @@ class TableDriver(Driver, Generic[R]):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        return await observe_until_settled(lambda: self._observe(desired, in_scope), done, _POLL)
+        return await observe_until_settled(lambda: self._observe(desired, in_scope), done, _POLL_SECONDS)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         latest: dict[Action, Outcome] = {}
@@ -228,7 +230,7 @@ class TableDriver(Driver, Generic[R]):
 
         for action in stage:
             while action not in latest or _is_partial(latest[action]):
-                await apply_and_report(action, partial(self._change, action, desired), keep_and_report)
+                await apply_and_report(action, partial(self._apply_and_verify, action, desired), keep_and_report)
 
     def start_run(self) -> None:
         self._timed_out.clear()
@@ -248,7 +250,7 @@ class TableDriver(Driver, Generic[R]):
 
     async def read_all(self, nodes: Sequence[Node]) -> tuple[dict[str, R], dict[str, Unreachable]]:
         """Read nodes at different places concurrently. Return the reports and the failures, by name."""
-        return _separated(zip(nodes, await asyncio.gather(*map(self._read, nodes))))
+        return _split_reports_and_failures(zip(nodes, await asyncio.gather(*map(self._read_node, nodes))))
 
     async def _observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Observe the members, and wait for an election if they have a quorum but no leader.
@@ -266,9 +268,9 @@ class TableDriver(Driver, Generic[R]):
             if (table.can_commit or table.tolerance < 0) and problems <= self._peer_problems_seen:
                 return observation
             self._peer_problems_seen |= problems
-            await asyncio.sleep(_POLL)
+            await asyncio.sleep(_POLL_SECONDS)
 
-    async def _read(self, node: Node) -> Union[R, Unreachable]:
+    async def _read_node(self, node: Node) -> Union[R, Unreachable]:
         place = self.connection_key(node)
         if place in self._timed_out:
             return self._timed_out[place]
@@ -296,7 +298,7 @@ class TableDriver(Driver, Generic[R]):
         def read(node: Node) -> asyncio.Future[Union[R, Unreachable]]:
             place = self.connection_key(node)
             if place not in reads:
-                reads[place] = asyncio.ensure_future(self._read(node))
+                reads[place] = asyncio.ensure_future(self._read_node(node))
             return reads[place]
 
         try:
@@ -305,7 +307,9 @@ class TableDriver(Driver, Generic[R]):
             while True:
                 if pending:
                     _done, pending = await asyncio.wait(pending, timeout=_FALLBACK_DELAY)
-                reports, unreachable = _separated((node, task.result()) for node, task in listed if task.done())
+                reports, unreachable = _split_reports_and_failures(
+                    (node, task.result()) for node, task in listed if task.done()
+                )
                 main = self.choose_list(reports.values())
                 answered = {report.id for report in reports.values() if main and not self.is_foreign(report, main)}
                 absent = [one for one in (main.members if main else ()) if one.started and one.id not in answered]
@@ -328,7 +332,7 @@ class TableDriver(Driver, Generic[R]):
             if unfinished:
                 await asyncio.wait(unfinished)
 
-    async def _resolve(self, hosts: Iterable[str]) -> dict[str, frozenset[str]]:
+    async def _resolve_hosts(self, hosts: Iterable[str]) -> dict[str, frozenset[str]]:
         """Return the addresses of each host, empty if its name does not resolve."""
         deadline = asyncio.get_running_loop().time() + self.timeout
 
@@ -340,12 +344,12 @@ class TableDriver(Driver, Generic[R]):
 
         return dict(await asyncio.gather(*map(resolve, hosts)))
 
-    async def _connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
+    async def _read_peer_connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
         """Read the peer connections of each member that reports them."""
         found = await asyncio.gather(*(self.read_connections(*one) for one in responding.values()))
         return {number: peers for number, peers in zip(responding, found) if peers is not None}
 
-    async def _change(self, action: Action, desired: Sequence[Node]) -> Outcome:
+    async def _apply_and_verify(self, action: Action, desired: Sequence[Node]) -> Outcome:
         """Apply and verify one action. An earlier stage may have outdated it."""
         via = self.responding_node(str(action.observer))
         if not via:
@@ -360,7 +364,7 @@ class TableDriver(Driver, Generic[R]):
         step = Step(action, via, self.responding_node(action.node) or listed, member, self._members)
         outcome = await self._apply_with_retry(step)
         if isinstance(outcome, Done) or (isinstance(outcome, Pending) and outcome.is_change and action.kind != PRUNE):
-            return await self._verify(step) or outcome
+            return await self._verify_change(step) or outcome
         return outcome
 
     async def _apply_with_retry(self, step: Step) -> Outcome:
@@ -377,7 +381,7 @@ class TableDriver(Driver, Generic[R]):
                 return Failed(problem.reason)
             await asyncio.sleep(_RETRY_POLL)
 
-    async def _verify(self, step: Step) -> Optional[Unknown]:
+    async def _verify_change(self, step: Step) -> Optional[Unknown]:
         """Wait until all members that stay and respond show the change. Return the outcome if they do not."""
         name, is_removal = step.action.node, step.action.kind == PRUNE
         if step.member:
@@ -398,7 +402,7 @@ class TableDriver(Driver, Generic[R]):
         ]
 
         async def all_show_change() -> bool:
-            answers = await asyncio.gather(*map(self._read, staying))
+            answers = await asyncio.gather(*map(self._read_node, staying))
             listing = [number in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
             return bool(listing) and is_removal not in listing
 
@@ -407,7 +411,9 @@ class TableDriver(Driver, Generic[R]):
         return Unknown(f"some members still {'list it' if is_removal else 'do not list it'}")
 
 
-def _separated(answers: Iterable[tuple[Node, Union[R, Unreachable]]]) -> tuple[dict[str, R], dict[str, Unreachable]]:
+def _split_reports_and_failures(
+    answers: Iterable[tuple[Node, Union[R, Unreachable]]],
+) -> tuple[dict[str, R], dict[str, Unreachable]]:
     reports, unreachable = {}, {}
     for node, answer in answers:
         if isinstance(answer, Unreachable):
@@ -421,11 +427,11 @@ def _is_partial(outcome: Outcome) -> bool:
     return isinstance(outcome, Pending) and outcome.is_partial
 
 
-def _hosts(members: Sequence[Member]) -> set[str]:
+def _member_hosts(members: Sequence[Member]) -> set[str]:
     return {host for member in members for host in member.hosts}
 
 
-def _no_list(reports: Mapping[str, R]) -> str:
+def _why_no_authoritative_list(reports: Mapping[str, R]) -> str:
     """Explain why no list is authoritative."""
     if all(report.blank for report in reports.values()):
         return "it is in no cluster, and no member of a cluster responds"

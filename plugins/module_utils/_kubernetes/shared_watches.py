@@ -159,11 +159,11 @@ def _short_selectors(labels: Sequence[str], part: Sequence[LabelValues]) -> Iter
 def _bind_to_event_loop(loop: asyncio.AbstractEventLoop, function: Callable[..., None]) -> Callable[..., None]:
     """Wrap ``function`` so that each call is scheduled on ``loop``, from any thread."""
 
-    def call(*arguments: Any) -> None:
+    def schedule_call(*arguments: Any) -> None:
         with contextlib.suppress(RuntimeError):  # the loop is already closed
             loop.call_soon_threadsafe(function, *arguments)
 
-    return call
+    return schedule_call
 
 
 class _WatchRegistry:

@@ -45,7 +45,7 @@ from .executor import Executor, Outcomes
 from .runs import run_to_result
 from .signals import interruptible
 
-_POLL = 0.5
+_POLL_SECONDS = 0.5
 _DISCOVERY_INTERVAL = 2.0
 """Seconds for which a discovery is reused. A member may come back at another address."""
 _PROGRESS_INTERVALS = (1.0, 5.0, 30.0)
@@ -70,7 +70,7 @@ class MaintenanceRequest(NamedTuple):
     check_mode: bool = False
 
 
-class _Poll(NamedTuple):
+class _ClusterReading(NamedTuple):
     """One reading of the cluster. ``name``: the member's name in it. ``record``: the member's record, if it has one."""
 
     name: str
@@ -135,7 +135,7 @@ class MaintenanceRun:
         self._executor = Executor(driver, state)
         self._discovery: Optional[Discovery] = None
         self._discovered_at = -math.inf
-        self._last: Optional[_Poll] = None
+        self._last: Optional[_ClusterReading] = None
         self._start = self._waited = 0.0
         self._progress = (0.0, "")
         self._obstacles: Sequence[Obstacle] = ()
@@ -150,7 +150,7 @@ class MaintenanceRun:
                 "the option memory to a directory"
             )
         try:
-            await (self._begin() if self._request.is_present else self._end())
+            await (self._begin_maintenance() if self._request.is_present else self._end_maintenance())
         finally:
             self._state.lock.release()
             self._waited = _now() - self._start
@@ -169,22 +169,22 @@ class MaintenanceRun:
         warnings = dict.fromkeys((*self._warnings, *self._state.problems))
         return ModuleResult(values, [f"topology {self._topology.name!r}: {text}" for text in warnings])
 
-    async def _begin(self) -> None:
+    async def _begin_maintenance(self) -> None:
         """Wait until the member may stop, record it, hand over, and verify that it still may stop."""
         request = self._request
         is_recorded, problem = False, ""
         while True:
-            poll = await self._read()
+            poll = await self._read_cluster()
             obstacles = self._stop_obstacles(poll)
             if not (obstacles or is_recorded or request.check_mode):
-                poll, obstacles = await self._lock(poll)
+                poll, obstacles = await self._acquire_lock(poll)
             if not (obstacles or is_recorded):
-                self._record(poll)
+                self._store_record(poll)
                 is_recorded = True
             self._state.lock.release()
             if not obstacles and poll.name in poll.readiness.active:
                 is_first = "hand_over" not in self._operations
-                problem = await self._change("hand_over", self._driver.hand_over, poll.name)
+                problem = await self._apply_change("hand_over", self._driver.hand_over, poll.name)
                 if is_first and not (problem or request.check_mode):
                     continue
                 if problem or not request.check_mode:
@@ -194,38 +194,40 @@ class MaintenanceRun:
             if not obstacles:
                 self._warnings += poll.rules.may_stop(poll.name).warnings
                 return
-            if not await self._wait(f"{poll.name} may not stop yet"):
-                raise self._timeout(f"{poll.name} may not stop", await self._roll_back(poll))
+            if not await self._wait_for_next_poll(f"{poll.name} may not stop yet"):
+                raise self._timeout_error(f"{poll.name} may not stop", await self._roll_back(poll))
 
-    async def _end(self) -> None:
+    async def _end_maintenance(self) -> None:
         """Undo the hand-over as soon as the member responds, wait until it is back, and delete the record."""
         request = self._request
         good_polls = 0
         while True:
-            poll = await self._read()
+            poll = await self._read_cluster()
             obstacles = self._held_by_other_play(poll)
             if request.force or not obstacles:
-                why = await self._bring_back(poll)
+                why = await self._return_to_service(poll)
                 obstacles += [Obstacle(Reason.CHANGING, why)] if why else []
             self._obstacles = obstacles
             good_polls = 0 if obstacles else good_polls + 1
             if good_polls >= (1 if request.check_mode else _GOOD_POLLS):
                 break
             if not obstacles:
-                await asyncio.sleep(_POLL)
+                await asyncio.sleep(_POLL_SECONDS)
             elif request.force and not (self._operations and _now() - self._start < _FORCED_WAIT):
-                self._warnings.append(f"force: {poll.name} leaves maintenance although {_text(obstacles)}")
+                self._warnings.append(
+                    f"force: {poll.name} leaves maintenance although {_join_obstacle_details(obstacles)}"
+                )
                 self._obstacles = ()
                 break
-            elif not await self._wait(f"{poll.name} is not back yet"):
+            elif not await self._wait_for_next_poll(f"{poll.name} is not back yet"):
                 consequence = "It stays in maintenance. Repair it and run again, or end its maintenance with force"
-                raise self._timeout(f"{poll.name} is not back", consequence if poll.record else "")
+                raise self._timeout_error(f"{poll.name} is not back", consequence if poll.record else "")
         if poll.record:
             if not request.check_mode:
                 self._state.maintenance.set(poll.name, poll.member_id, None)
             self._operations.append("clear")
 
-    async def _read(self) -> _Poll:
+    async def _read_cluster(self) -> _ClusterReading:
         self._state.lock.mark()
         # The records are read first: one that is deleted during the observation must still count.
         self._state.maintenance.reread()
@@ -239,7 +241,7 @@ class MaintenanceRun:
         pending = self._state.table.pending_change(lambda member: self._driver.rules.is_settled(member, observation))
         rules = StopRules(discovery.names, observation, readiness, policy, records.descriptions(table), pending)
         name = self._member_name(discovery, observation, rules)
-        self._last = _Poll(name, discovery, observation, readiness, rules, records.active(table).get(name))
+        self._last = _ClusterReading(name, discovery, observation, readiness, rules, records.active(table).get(name))
         return self._last
 
     async def _discover(self) -> Discovery:
@@ -281,7 +283,7 @@ class MaintenanceRun:
             raise OptionError("node", f"{name} is not a member. The members are {abbreviate_names(rules.members)}")
         return name
 
-    def _stop_obstacles(self, poll: _Poll) -> list[Obstacle]:
+    def _stop_obstacles(self, poll: _ClusterReading) -> list[Obstacle]:
         return self._held_by_other_play(poll) + self._unless_forced(list(poll.rules.may_stop(poll.name).obstacles))
 
     def _unless_forced(self, obstacles: list[Obstacle]) -> list[Obstacle]:
@@ -292,23 +294,23 @@ class MaintenanceRun:
         self._warnings += [f"force: the stop is not safe: {one.detail}" for one in waived]
         return [one for one in obstacles if one not in waived]
 
-    def _held_by_other_play(self, poll: _Poll) -> list[Obstacle]:
+    def _held_by_other_play(self, poll: _ClusterReading) -> list[Obstacle]:
         """Keep two plays off one member. The first to finish would go on to the next while the other stops this one."""
         holder = poll.record.holder if poll.record else ""
         pid = running_process(holder) if holder != self._request.holder else None
         detail = f"another play (process {pid}) has {poll.name} in maintenance"
         return [Obstacle(Reason.MAINTENANCE, detail)] if pid else []
 
-    async def _lock(self, poll: _Poll) -> tuple[_Poll, list[Obstacle]]:
+    async def _acquire_lock(self, poll: _ClusterReading) -> tuple[_ClusterReading, list[Obstacle]]:
         """Acquire the cluster lock, and decide again if another run may have changed the cluster since the poll."""
-        holder = await self._state.lock.acquire(_POLL)
+        holder = await self._state.lock.acquire(_POLL_SECONDS)
         if holder:
             return poll, [Obstacle(Reason.CHANGING, f"{holder} is changing this cluster")]
         if self._state.lock.was_contended:
-            poll = await self._read()
+            poll = await self._read_cluster()
         return poll, self._stop_obstacles(poll)
 
-    def _record(self, poll: _Poll) -> None:
+    def _store_record(self, poll: _ClusterReading) -> None:
         """Store the record, or renew the one that exists."""
         request = self._request
         if not request.check_mode:
@@ -318,7 +320,7 @@ class MaintenanceRun:
         if not poll.record and self._state.folder:
             self._operations.append("record")
 
-    async def _change(self, operation: str, change: Callable[[str], Awaitable[None]], name: str) -> str:
+    async def _apply_change(self, operation: str, change: Callable[[str], Awaitable[None]], name: str) -> str:
         """Have the driver make a change that an interruption waits for. Return the problem, or an empty string."""
         if operation not in self._operations:
             self._operations.append(operation)
@@ -331,12 +333,12 @@ class MaintenanceRun:
             return str(error)
         return ""
 
-    async def _roll_back(self, poll: _Poll) -> str:
+    async def _roll_back(self, poll: _ClusterReading) -> str:
         """Undo what this call has changed, unless an earlier call began the maintenance. Describe what remains."""
         if poll.record and "record" not in self._operations and self._state.folder:
             return "It stays in maintenance"
         if "hand_over" in self._operations:
-            problem = await self._change("undo_hand_over", self._driver.undo_hand_over, poll.name)
+            problem = await self._apply_change("undo_hand_over", self._driver.undo_hand_over, poll.name)
             if problem:
                 return f"It stays in maintenance, because its hand-over could not be undone: {problem}"
         if "record" in self._operations:
@@ -344,17 +346,17 @@ class MaintenanceRun:
         self._operations.clear()
         return "Nothing was changed"
 
-    async def _bring_back(self, poll: _Poll) -> str:
+    async def _return_to_service(self, poll: _ClusterReading) -> str:
         """Undo the hand-over, or connect the node of a mesh. Return what the member still lacks."""
         why = poll.rules.why_not_back(poll.name)
         if poll.name in poll.readiness.drained:
-            problem = await self._change("undo_hand_over", self._driver.undo_hand_over, poll.name)
+            problem = await self._apply_change("undo_hand_over", self._driver.undo_hand_over, poll.name)
             return "" if self._request.check_mode else f"{why}{problem and f': {problem}'}"
         if self._driver.rules.keeps_table or poll.name not in poll.observation.views:
             return why
         return await self._connect(poll, why)
 
-    async def _connect(self, poll: _Poll, why: str) -> str:
+    async def _connect(self, poll: _ClusterReading, why: str) -> str:
         """Make the planner's connects that link this node to running nodes. Return what it still lacks."""
         nodes, in_scope = poll.discovery.nodes, self._topology.policy.for_discovery(poll.discovery).in_scope
 
@@ -373,14 +375,14 @@ class MaintenanceRun:
         if self._request.check_mode:
             return ""
         record, outcomes = RunRecord(self._topology.name, False), cast(Outcomes, {})
-        if not await self._state.lock.acquire(_POLL) and not self._state.lock.was_contended:
+        if not await self._state.lock.acquire(_POLL_SECONDS) and not self._state.lock.was_contended:
             planned = Plan(connects, order=self._driver.rules.stages)
             outcomes = await self._executor.apply(planned, nodes, record, lambda: self._driver.observe(nodes, in_scope))
         self._state.lock.release()
         failures = [outcome.reason for outcome in outcomes.values() if not isinstance(outcome, Done)]
         return ": ".join([why or "it lacks links to other nodes", *failures[:1]])
 
-    def _actions_for(self, poll: _Poll, observation: Observation) -> list[Action]:
+    def _actions_for(self, poll: _ClusterReading, observation: Observation) -> list[Action]:
         """Return the planner's decisions on the links between this node and the nodes that respond."""
         gates = Gates(paused=self._state.pause.reason(), recent_connects=self._executor.recent_connects())
         planned = plan(poll.discovery, observation, self._topology.policy, self._driver.rules, gates=gates)
@@ -392,9 +394,9 @@ class MaintenanceRun:
             and PRUNE not in (action.kind, action.refused)
         ]
 
-    async def _wait(self, subject: str) -> bool:
+    async def _wait_for_next_poll(self, subject: str) -> bool:
         """Show the obstacles and sleep until the next poll. Return False if the time is over, or in check mode."""
-        waited, text = _now() - self._start, _text(self._obstacles)
+        waited, text = _now() - self._start, _join_obstacle_details(self._obstacles)
         log.debug("%s: %s", subject, text)
         if self._request.check_mode or waited >= self._request.wait_timeout:
             return False
@@ -404,11 +406,11 @@ class MaintenanceRun:
             self._progress = (waited, text)
             reason = f"{subject} ({waited:.0f} s of {self._request.wait_timeout:g} s): {text}"
             self._emit(with_time(run_event("waiting", None, reason)))
-        await asyncio.sleep(_POLL)
+        await asyncio.sleep(_POLL_SECONDS)
         return True
 
-    def _timeout(self, subject: str, consequence: str) -> RoundAborted:
-        seconds, causes = f"{self._request.wait_timeout:g} s (wait_timeout)", _text(self._obstacles)
+    def _timeout_error(self, subject: str, consequence: str) -> RoundAborted:
+        seconds, causes = f"{self._request.wait_timeout:g} s (wait_timeout)", _join_obstacle_details(self._obstacles)
         if self._request.check_mode:
             return RoundAborted(f"{subject} now: {causes}. A real run would wait for up to {seconds}")
         return RoundAborted(". ".join(filter(None, (f"{subject} after {seconds}: {causes}", consequence))))
@@ -418,5 +420,5 @@ def _now() -> float:
     return asyncio.get_running_loop().time()
 
 
-def _text(obstacles: Sequence[Obstacle]) -> str:
+def _join_obstacle_details(obstacles: Sequence[Obstacle]) -> str:
     return "; ".join(one.detail.rstrip(".") for one in obstacles)

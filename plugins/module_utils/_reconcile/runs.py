@@ -39,7 +39,7 @@ def inspect(
     record = RunRecord(topology.name, full)
     explanation: dict[str, NodeExplanation] = {}
 
-    async def work(reconciler: Reconciler) -> None:
+    async def inspect_and_explain(reconciler: Reconciler) -> None:
         try:
             await reconciler.inspect()
         finally:
@@ -50,7 +50,11 @@ def inspect(
                 explanation["story"] = explain_node(node, snapshot, await _resolve_node_addresses(node, snapshot))
 
     return run(
-        topology, record, work, lambda: ModuleResult({**record.info_result(), **explanation}, record.warnings), state
+        topology,
+        record,
+        inspect_and_explain,
+        lambda: ModuleResult({**record.info_result(), **explanation}, record.warnings),
+        state,
     )
 
 

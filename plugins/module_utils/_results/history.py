@@ -26,7 +26,7 @@ _Key = Tuple[str, Optional[str], str]
 class History:
     """Accumulates the runs of a loop, and emits each event when it happens.
 
-    A loop has the events of a run, ``lost`` and ``back`` (see :class:`Presence`), and these without a node:
+    A loop has the events of a run, ``lost`` and ``back`` (see :class:`ResponseTracker`), and these without a node:
     ``round_failed`` for an aborted run, ``recovered`` for the next run that is not aborted, ``watch`` for a message of
     the watch, ``memory`` when a problem with the state directory begins or ends, and those of :meth:`announce`.
 
@@ -44,7 +44,7 @@ class History:
         self._steps: deque[Step] = deque(maxlen=MAX_ENTRIES)
         self._events: deque[TimedEvent] = deque(maxlen=MAX_ENTRIES)
         self._outstanding: frozenset[_Key] = frozenset()
-        self._presence = Presence()
+        self._presence = ResponseTracker()
         self._emitted_at: dict[Optional[str], float] = {}
         self.problem: Optional[str] = None
         self._state_problems: Sequence[str] = ()
@@ -169,7 +169,7 @@ class History:
         self._emit(self._events[-1])
 
 
-class Presence:
+class ResponseTracker:
     """Detects the nodes that stop answering from one run to the next, and those that answer again.
 
     A node that is terminating or no longer listed causes no event. Nor does a run in which no node answers, because

@@ -188,9 +188,7 @@ def _describe_plan(name: str, actions: Sequence[Action]) -> str:
         return "nothing to do"
     first = actions[0]
     if first.node != name:
-        return (
-            f"connect it to {abbreviate_names(action.node for action in actions)}: {first.detail or first.reason}"
-        )
+        return f"connect it to {abbreviate_names(action.node for action in actions)}: {first.detail or first.reason}"
     observers = abbreviate_names(str(action.observer) for action in actions if action.kind == CONNECT)
     word = {
         CONNECT: f"connect it from {observers}",

@@ -39,13 +39,13 @@ def report_waiting(phase: str, emit: Optional[Emit], progress: Callable[[], str]
     began = loop.time()
     timer: asyncio.TimerHandle
 
-    def remind() -> None:
+    def emit_waiting_event() -> None:
         nonlocal timer
         reason = f"{': '.join(filter(None, (_WAIT_REASONS[phase], progress())))} ({loop.time() - began:.0f} s)"
         emit(with_time(run_event("waiting", None, reason)))
-        timer = loop.call_later(_REPEAT_INTERVAL, remind)
+        timer = loop.call_later(_REPEAT_INTERVAL, emit_waiting_event)
 
-    timer = loop.call_later(FIRST_REPORT_DELAY, remind)
+    timer = loop.call_later(FIRST_REPORT_DELAY, emit_waiting_event)
     try:
         yield
     finally:

@@ -66,12 +66,12 @@ class TableState:
             if entry.state == UNSTARTED and (entry.id in self.added_members or is_added(entry))
         )
 
-        def change(state: State) -> None:
+        def update_state(state: State) -> None:
             state.added_members = ours
             state.intent = None if clear_intent else state.intent
 
         if ours != self.added_members or (clear_intent and self.has_intent):
-            self._store.update(change)
+            self._store.update(update_state)
 
     def store_intent(self, verb: str, node: str, asked: str) -> None:
         """Record a change before requesting it. Without a response it may still happen after this process ends."""

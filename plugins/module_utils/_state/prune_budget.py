@@ -29,22 +29,22 @@ class PruneBudget:
         now = self._store.clock()
         counted = names | self._store.state.pruned.keys()
 
-        def change(state: State) -> None:
+        def update_state(state: State) -> None:
             state.pruned = _recent_prunes(state, now.seconds)
             if counted >= state.pruned.keys():
                 state.pruned.update(dict.fromkeys(names, now.seconds))
 
-        self._store.update(change, now, synced=True)
+        self._store.update(update_state, now, synced=True)
         return _recent_prunes(self._store.state, now.seconds).keys() - counted
 
     def release(self, names: AbstractSet[str]) -> None:
         """Cancel the reservation of prunes that did not happen and never will."""
 
-        def change(state: State) -> None:
+        def update_state(state: State) -> None:
             state.pruned = {name: at for name, at in state.pruned.items() if name not in names}
 
         if names:
-            self._store.update(change)
+            self._store.update(update_state)
 
 
 def _recent_prunes(state: State, now: float) -> dict[str, float]:

@@ -15,7 +15,7 @@ from .directory import StateError
 from .lock import ClusterLock
 from .schema import State, decode_state, encode_state
 from .store import StateFile
-from .topology_state import Backend
+from .topology_state import StateBackend
 
 T = TypeVar("T")
 
@@ -43,8 +43,8 @@ class Replay:
         self._next += 1
         return cast(T, self.learned[self._next - 1])
 
-    def backend(self) -> Backend:
-        return Backend(
+    def backend(self) -> StateBackend:
+        return StateBackend(
             self._read_clock_once, partial(_ReplayedFile, self), partial(_ReplayedLock, self), self._read_claims_once
         )
 

@@ -149,11 +149,11 @@ class State:
 def encode_state(state: State, now: Moment) -> bytes:
     """Serialise the state for the state file."""
 
-    def ago(at: float) -> float:
+    def seconds_ago(at: float) -> float:
         return round(now.seconds - at, 3)
 
     def encode_answers(answers: Iterable[SourceAnswer]) -> list[list[Any]]:
-        return [[one.question, one.server, ago(one.asked), one.ttl] for one in answers]
+        return [[one.question, one.server, seconds_ago(one.asked), one.ttl] for one in answers]
 
     polls = state.polls
     all_names = frozenset().union(*(listed.names for listed in polls.lists))
@@ -164,31 +164,34 @@ def encode_state(state: State, now: Moment) -> bytes:
         "saved": {"boot": now.boot, "monotonic": now.seconds, "time": now.wall},
         "looks": {
             "counted": round(polls.counted, 3),
-            "last": None if polls.last is None else ago(polls.last),
+            "last": None if polls.last is None else seconds_ago(polls.last),
             "answers": encode_answers(polls.answers),
-            "missing": {name: [off.counted_from, ago(off.since), off.ran] for name, off in polls.missing.items()},
+            "missing": {
+                name: [off.counted_from, seconds_ago(off.since), off.ran] for name, off in polls.missing.items()
+            },
             "nodes": list(numbers),
             "without": [
-                [ago(listed.at), sorted(numbers[name] for name in all_names - listed.names)] for listed in polls.lists
+                [seconds_ago(listed.at), sorted(numbers[name] for name in all_names - listed.names)]
+                for listed in polls.lists
             ],
-            "returns": [[one.name, ago(one.since), ago(one.back)] for one in polls.returns],
-            "sampled_until": None if polls.sampled_until is None else ago(polls.sampled_until),
+            "returns": [[one.name, seconds_ago(one.since), seconds_ago(one.back)] for one in polls.returns],
+            "sampled_until": None if polls.sampled_until is None else seconds_ago(polls.sampled_until),
             "proof": polls.proof,
         },
         "longest": encode_answers(state.longest.values()),
         "nodes": state.nodes,
         "members": state.members,
-        "pruned": {name: ago(at) for name, at in state.pruned.items()},
-        "left": {name: ago(at) for name, at in state.left.items() if ago(at) < _DEPARTURE_RETENTION},
-        "verdict": [state.verdict.word, ago(state.verdict.at)] if state.verdict else None,
+        "pruned": {name: seconds_ago(at) for name, at in state.pruned.items()},
+        "left": {name: seconds_ago(at) for name, at in state.left.items() if seconds_ago(at) < _DEPARTURE_RETENTION},
+        "verdict": [state.verdict.word, seconds_ago(state.verdict.at)] if state.verdict else None,
         "pause": list(state.pause) if state.pause else None,
-        "changed": None if state.changed is None else ago(state.changed),
-        "intent": [*state.intent[:3], ago(state.intent.at), *state.intent[4:]] if state.intent else None,
+        "changed": None if state.changed is None else seconds_ago(state.changed),
+        "intent": [*state.intent[:3], seconds_ago(state.intent.at), *state.intent[4:]] if state.intent else None,
         "ours": sorted(state.added_members),
         "known": state.known,
-        "ran": None if state.ran is None else ago(state.ran),
+        "ran": None if state.ran is None else seconds_ago(state.ran),
         "unlisted": state.unlisted,
-        "began": None if state.began is None else ago(state.began),
+        "began": None if state.began is None else seconds_ago(state.began),
         "cluster": state.cluster,
         "maintenance": state.maintenance,
     }
@@ -221,7 +224,7 @@ def _decode_state(stored: Mapping[str, Any], now: Moment) -> State:
     def at(ago: Any) -> float:
         return now.seconds - passed - _decode_number(ago)
 
-    def times(entries: Mapping[str, Any]) -> dict[str, float]:
+    def decode_times(entries: Mapping[str, Any]) -> dict[str, float]:
         return {str(name): at(ago) for name, ago in entries.items()}
 
     verdict, pause, intent = stored["verdict"], stored["pause"], stored.get("intent")
@@ -234,8 +237,8 @@ def _decode_state(stored: Mapping[str, Any], now: Moment) -> State:
         {one.question: one for one in _decode_answers(longest, at)},
         {str(name): None if address is None else str(address) for name, address in stored["nodes"].items()},
         [str(name) for name in stored["members"]],
-        times(stored["pruned"]),
-        times(stored["left"]),
+        decode_times(stored["pruned"]),
+        decode_times(stored["left"]),
         LastVerdict(str(verdict[0]), at(verdict[1])) if verdict else None,
         Pause(_decode_number(pause[0]), str(pause[1]), str(pause[2])) if pause else None,
         None if changed is None else at(changed),
@@ -287,7 +290,7 @@ def _decode_answers(stored: Iterable[Any], at: Callable[[Any], float]) -> list[S
 def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> PollHistory:
     all_names = [str(name) for name in stored["nodes"]]
 
-    def without(indexes: Any) -> frozenset[str]:
+    def all_names_except(indexes: Any) -> frozenset[str]:
         lacking = {all_names[index] for index in indexes}
         return frozenset(name for name in all_names if name not in lacking)
 
@@ -299,7 +302,7 @@ def _decode_polls(stored: Mapping[str, Any], at: Callable[[Any], float]) -> Poll
             str(name): MissingMember(_decode_number(counted_from), at(since), None if ran is None else bool(ran))
             for name, (counted_from, since, ran) in stored["missing"].items()
         },
-        [ListedNodes(at(ago), without(indexes)) for ago, indexes in stored["without"]],
+        [ListedNodes(at(ago), all_names_except(indexes)) for ago, indexes in stored["without"]],
         [Reappearance(str(name), at(since), at(back)) for name, since, back in stored["returns"]],
         None if stored["sampled_until"] is None else at(stored["sampled_until"]),
         str(stored["proof"]),

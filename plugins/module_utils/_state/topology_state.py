@@ -28,7 +28,7 @@ _NO_STATE = "This run shares no state with earlier or later runs, so policy.max_
 log = logging.getLogger(__name__)
 
 
-class Backend(NamedTuple):
+class StateBackend(NamedTuple):
     """Everything that the state reads or writes outside the process. A replay or a test replaces these."""
 
     clock: Callable[[], Moment] = now
@@ -37,7 +37,7 @@ class Backend(NamedTuple):
     claims: ReadClaims = read_claims
 
 
-_DISK = Backend()
+_DISK = StateBackend()
 
 
 class TopologyState:
@@ -48,7 +48,7 @@ class TopologyState:
     """
 
     def __init__(
-        self, topology: Topology, folder: Optional[str] = None, lock_timeout: float = 0.0, backend: Backend = _DISK
+        self, topology: Topology, folder: Optional[str] = None, lock_timeout: float = 0.0, backend: StateBackend = _DISK
     ) -> None:
         self.problems: list[str] = []
         self.lock_timeout = lock_timeout
@@ -92,7 +92,7 @@ class TopologyState:
 
 
 def open_state(
-    topology: Topology, directory: Optional[str], lock_timeout: float = 0.0, backend: Backend = _DISK
+    topology: Topology, directory: Optional[str], lock_timeout: float = 0.0, backend: StateBackend = _DISK
 ) -> TopologyState:
     """Open the state in the directory that the option ``memory`` gives. An unusable directory is only a warning."""
     try:

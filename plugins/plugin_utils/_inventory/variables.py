@@ -30,21 +30,21 @@ TOPOLOGY = frozenset(
     }
 )
 
-_AWX = (
+_AWX_OPTIONS = (
     *("cache", "credentials", "forks", "galaxy_credentials", "host", "image", "image_credential", "image_pull"),
     *("inventories", "notify", "organization", "password", "playbook", "project_branch", "project_credential"),
     *("project_url", "slices", "survey", "token", "update_secrets", "update_timeout", "username", "validate_certs"),
 )
-_KUBERNETES = (
+_KUBERNETES_OPTIONS = (
     *("ansible_cfg", "api_key", "ca_cert", "context", "failed_jobs", "host", "image", "kubeconfig", "namespace"),
     *("output", "pod_spec", "resources", "roles", "user", "validate_certs"),
 )
-_SCHEDULE = (
+_SCHEDULE_OPTIONS = (
     *("ansible_playbook", "backend", "collections_path", "cron_log", "cron_mailto", "cron_user", "deadline", "hosts"),
     *("interval", "inventories", "loop", "loop_duration", "memory_claim", "memory_path", "name", "playbook"),
     *("secrets", "state", "systemd_settings", "systemd_start", "systemd_user", "watch"),
-    *(f"awx_{word}" for word in _AWX),
-    *(f"kubernetes_{word}" for word in _KUBERNETES),
+    *(f"awx_{word}" for word in _AWX_OPTIONS),
+    *(f"kubernetes_{word}" for word in _KUBERNETES_OPTIONS),
 )
 ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
     "check": frozenset({"check_allow", "check_output"}),
@@ -59,7 +59,7 @@ ROLE_VARIABLES: Mapping[str, frozenset[str]] = {
     "rolling": frozenset(
         f"rolling_{word}" for word in ("expires_after", "force", "node", "skip", "tasks", "wait_timeout")
     ),
-    "schedule": frozenset(f"schedule_{word}" for word in _SCHEDULE),
+    "schedule": frozenset(f"schedule_{word}" for word in _SCHEDULE_OPTIONS),
 }
 """The known variables of each role or playbook, keyed by prefix. The user's own variables may share these prefixes."""
 
@@ -109,7 +109,7 @@ def warn_of_typos(variables: Iterable[str], own: Callable[[], Any] = list) -> li
 
 def _without_own_variables(findings: Mapping[str, str | None], own: Callable[[], Any]) -> dict[str, str]:
     suspects = {name: finding for name, finding in findings.items() if finding}
-    globs = _globs_of(own()) if suspects else []
+    globs = _parse_patterns(own()) if suspects else []
     return {name: suspects[name] for name in sorted(suspects) if not any(fnmatchcase(name, glob) for glob in globs)}
 
 
@@ -122,11 +122,11 @@ def _typo_of_role(name: str) -> str | None:
     if word == "converge":
         # Users' tasks register their own variables, whose names may be the plural of one of ours.
         known = [one for one in known if one != f"{part}s" and f"{one}s" != part]
-    suggestion = _near_miss(part, known)
+    suggestion = _closest_known_word(part, known)
     return f"{word}_{suggestion}" if suggestion else None
 
 
-def _near_miss(part: str, known: Iterable[str], max_distance: int = MAX_TYPO_EDITS) -> str | None:
+def _closest_known_word(part: str, known: Iterable[str], max_distance: int = MAX_TYPO_EDITS) -> str | None:
     """Return the known word of which ``part`` is a typo.
 
     In a short word, one replaced letter often makes another ordinary word, such as ``code`` from ``mode``.
@@ -153,14 +153,14 @@ def _topology_variable_error(name: str) -> str | None:
     if inside and inside["joint"] == ".":
         return _nested_key_error(inside["option"], inside["key"])
     options = (*TOPOLOGY_KEYS, "directory", "name")
-    if suggestion := _near_miss(re.sub("ies$", "y", rest), options, MAX_TYPO_EDITS - distance):
+    if suggestion := _closest_known_word(re.sub("ies$", "y", rest), options, MAX_TYPO_EDITS - distance):
         return f"is not a topology variable; did you mean {_PREFIX}{suggestion}?"
     if distance:
         return None
     for option, keys in _NESTED_KEYS.items():
         key = rest.removeprefix(f"{option}_")
         # An ignored policy key could cause a member to be removed, so near misses of policy keys count too.
-        if suggestion := _near_miss(key, keys, MAX_TYPO_EDITS if option == "policy" or key != rest else 0):
+        if suggestion := _closest_known_word(key, keys, MAX_TYPO_EDITS if option == "policy" or key != rest else 0):
             return _nested_key_error(option, suggestion)
     return None
 
@@ -184,6 +184,6 @@ def _distance_to_prefix(word: str) -> int:
     return edit_distance(word, _TOPOLOGY)
 
 
-def _globs_of(value: Any) -> list[str]:
+def _parse_patterns(value: Any) -> list[str]:
     """Return the patterns in a list, or in a comma-separated string from the command line."""
     return list_of(map(str, value if isinstance(value, (list, tuple)) else [value or ""]))

@@ -11,11 +11,11 @@ from typing import Any
 
 from ...module_utils._io.text import printable
 from ...module_utils._model.reasons import STATE_UNKNOWN, Verdict
-from .findings import reasons
+from .findings import reason_findings
 from .markup import truncate
 from .table import TableLine, node_counts
-from .topology_result import TopologyResult, by_name
-from .words import BAD, GOOD, WARN, status_of, summary_of
+from .topology_result import TopologyResult, latest_results_by_name
+from .words import BAD, GOOD, WARN, status_of, summarize_cluster
 
 OK, NOT_WHOLE, UNDETERMINED = 0, 2, 4
 """The exit codes. Ansible exits with 2 if a host failed and with 4 if a host is unreachable, which takes precedence."""
@@ -37,25 +37,28 @@ def exit_code_of(result: TopologyResult, allow: Collection[str] = ()) -> int:
     return OK if result.verdict == Verdict.WHOLE else NOT_WHOLE
 
 
-def line_of(result: TopologyResult) -> str:
+def format_check_line(result: TopologyResult) -> str:
     """Return one line with the topology, its verdict, the affected nodes, and the causes if they fit."""
     start = f"{result.topology}: {status_of(result).label}: "
-    line = printable(start + summary_of(result))
+    line = printable(start + summarize_cluster(result))
     if len(line) > _MAX_LINE_LENGTH:
-        return truncate(printable(start + summary_of(result, with_causes=False)), _MAX_LINE_LENGTH)
-    why = printable("; ".join(finding.text for finding in reasons(result)))
+        return truncate(printable(start + summarize_cluster(result, with_causes=False)), _MAX_LINE_LENGTH)
+    why = printable("; ".join(finding.text for finding in reason_findings(result)))
     longer = f"{line} Cause: {why}."
     return longer if why and len(longer) <= _MAX_LINE_LENGTH else line
 
 
 def check_lines(results: Sequence[TopologyResult], allow: Collection[str] = ()) -> list[TableLine]:
     """Return one line per topology, sorted naturally by name."""
-    return [TableLine(line_of(result), _LEVELS[exit_code_of(result, allow)]) for result in by_name(results)]
+    return [
+        TableLine(format_check_line(result), _LEVELS[exit_code_of(result, allow)])
+        for result in latest_results_by_name(results)
+    ]
 
 
 def check_json(results: Sequence[TopologyResult], allow: Collection[str], time: str) -> str:
     """Return the check's outcome as JSON, with the overall exit ``code`` and the details of each topology."""
-    ordered = by_name(results)
+    ordered = latest_results_by_name(results)
     codes = [exit_code_of(result, allow) for result in ordered]
     content = {
         "time": time,
@@ -70,7 +73,7 @@ def _topology_entry(result: TopologyResult, code: int) -> dict[str, Any]:
     return {
         "code": code,
         "verdict": result.verdict or None,
-        "text": summary_of(result),
+        "text": summarize_cluster(result),
         "failure": result.failure or None,
         "desired": nodes[1] if nodes else None,
         "joined": nodes[0] if nodes else None,

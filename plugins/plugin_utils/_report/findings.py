@@ -24,13 +24,13 @@ class Finding(NamedTuple):
     fact: str
 
 
-def unreachable(result: TopologyResult) -> Iterator[Finding]:
+def unreachable_findings(result: TopologyResult) -> Iterator[Finding]:
     for names, cause in group_by_cause(result.unreachable):
         tried = "" if result.failed_connects.isdisjoint(names) else " (a member also failed to connect)"
         yield Finding(f"no answer from {result.abbreviate(names)}: {cause}{tried}", cause)
 
 
-def refusals(result: TopologyResult) -> Iterator[Finding]:
+def refusal_findings(result: TopologyResult) -> Iterator[Finding]:
     """Yield one finding per refusal cause. Skip connects to unreachable nodes, which are reported separately."""
     changed = {(row.action, row.operation, row.node) for row in result.done}
     groups: dict[tuple[ActionRow, bool], set[str]] = {}
@@ -39,7 +39,7 @@ def refusals(result: TopologyResult) -> Iterator[Finding]:
             is_again = (row.action, row.operation, row.node) in changed
             groups.setdefault((row._replace(node=""), is_again), set()).add(row.node)
     for (row, is_again), names in sorted(groups.items(), key=lambda group: group[0]):
-        why = explanation(row, result)
+        why = explain_action(row, result)
         if row.reason == Reason.AWAITING_START:
             yield Finding(f"waiting for {result.abbreviate(names)} to start: {why}", why)
             continue
@@ -51,14 +51,14 @@ def refusals(result: TopologyResult) -> Iterator[Finding]:
         yield Finding(f"{subject}: {why}{missing}", why)
 
 
-def explanation(row: ActionRow, result: TopologyResult) -> str:
+def explain_action(row: ActionRow, result: TopologyResult) -> str:
     """Return an action's reason code with its detail, or with the generic explanation if the detail is redundant."""
     if not row.detail or row.detail == result.paused or row.detail in result.reasons:
         return describe_reason(row.reason)
     return f"{row.reason}: {row.detail}"
 
 
-def reasons(result: TopologyResult) -> Iterator[Finding]:
+def reason_findings(result: TopologyResult) -> Iterator[Finding]:
     """Yield a finding for each entry of ``reasons`` that the run's error message does not already contain."""
     for number, reason in enumerate(one for one in result.reasons if one not in result.failure):
         yield Finding(f"{PARTIAL_DISCOVERY}{reason}" if result.status == "partial" and not number else reason, reason)
@@ -68,9 +68,13 @@ def omitted_findings(result: TopologyResult, shown: str) -> Iterator[str]:
     """Yield a warning for each finding that the output ``shown`` omits or truncates."""
     words = " ".join(shown.split())
 
-    def lacking(findings: Iterator[Finding]) -> list[str]:
+    def missing_from_output(findings: Iterator[Finding]) -> list[str]:
         return [one.text for one in findings if " ".join(printable(one.fact).split()) not in words]
 
-    for text in ("; ".join(lacking(reasons(result))), *lacking(refusals(result)), *lacking(unreachable(result))):
+    for text in (
+        "; ".join(missing_from_output(reason_findings(result))),
+        *missing_from_output(refusal_findings(result)),
+        *missing_from_output(unreachable_findings(result)),
+    ):
         if text:
             yield printable(f"topology {result.topology!r}: {text}")

@@ -10,7 +10,7 @@ from typing import Any
 
 from .._inventory.escaping import escape_templates
 from .check import OK, UNDETERMINED, exit_code_of
-from .topology_result import TopologyResult, by_name, parse_result
+from .topology_result import TopologyResult, latest_results_by_name, parse_result
 from .words import RUN_FAILED, status_of
 
 
@@ -58,6 +58,6 @@ def custom_stats(results: Sequence[TopologyResult]) -> dict[str, Any]:
             "pruned": sorted({escape_templates(row.node) for row in one.pruned or ()}),
             "refused": {escape_templates(row.node): row.reason for row in one.refused},
         }
-        for one in by_name(results)
+        for one in latest_results_by_name(results)
     }
     return {"data": {"selfheal_cluster": topologies}, "per_host": False, "aggregate": True}

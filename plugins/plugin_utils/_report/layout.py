@@ -71,29 +71,29 @@ def lay_out_graph(sizes: Sequence[int], apart: int) -> Layout:
 
 
 @dataclass(frozen=True)
-class _Ring:
+class _NodeRing:
     size: int
     radius: float
 
 
-def _ring_for_island(size: int) -> _Ring:
+def _ring_for_island(size: int) -> _NodeRing:
     """Return a ring large enough that its nodes do not touch and the links between them are visible."""
     if size == 1:
-        return _Ring(1, 0.0)
+        return _NodeRing(1, 0.0)
     neighbours = (NODE_RADIUS + _NODE_SPACING / 2) / math.sin(math.pi / size)
-    return _Ring(size, max(neighbours, min(22.0 + 6.0 * size, 80.0)))
+    return _NodeRing(size, max(neighbours, min(22.0 + 6.0 * size, 80.0)))
 
 
-def _hull_radius(ring: _Ring) -> float:
+def _hull_radius(ring: _NodeRing) -> float:
     return max(ring.radius + NODE_RADIUS + _HULL_PADDING, _MIN_HULL_RADIUS)
 
 
-def _row_width(row: Sequence[_Ring]) -> float:
+def _row_width(row: Sequence[_NodeRing]) -> float:
     return sum(2 * _hull_radius(ring) for ring in row) + _GAP * (len(row) - 1)
 
 
-def _split_into_rows(rings: Sequence[_Ring]) -> Iterator[list[_Ring]]:
-    row: list[_Ring] = []
+def _split_into_rows(rings: Sequence[_NodeRing]) -> Iterator[list[_NodeRing]]:
+    row: list[_NodeRing] = []
     for ring in rings:
         if row and _row_width([*row, ring]) > MAX_WIDTH - 2 * _MARGIN:
             yield row
@@ -103,7 +103,7 @@ def _split_into_rows(rings: Sequence[_Ring]) -> Iterator[list[_Ring]]:
         yield row
 
 
-def _place_row(row: Sequence[_Ring], left: float, top: float) -> Iterator[IslandShape]:
+def _place_row(row: Sequence[_NodeRing], left: float, top: float) -> Iterator[IslandShape]:
     middle = top + max(_hull_radius(ring) for ring in row)
     for ring in row:
         hull = _hull_radius(ring)
@@ -113,7 +113,7 @@ def _place_row(row: Sequence[_Ring], left: float, top: float) -> Iterator[Island
         left += 2 * hull + _GAP
 
 
-def _point_on_ring(centre: Point, ring: _Ring, place: int) -> Point:
+def _point_on_ring(centre: Point, ring: _NodeRing, place: int) -> Point:
     angle = 2 * math.pi * place / ring.size - math.pi / 2
     return Point(centre.x + ring.radius * math.cos(angle), centre.y + ring.radius * math.sin(angle))
 

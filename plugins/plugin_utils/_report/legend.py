@@ -31,7 +31,7 @@ class LegendItem(NamedTuple):
     width: int = 0
 
 
-def legend(result: TopologyResult, small: bool) -> Iterator[LegendItem]:
+def legend_items(result: TopologyResult, small: bool) -> Iterator[LegendItem]:
     return _graph_legend(result) if small else _matrix_legend()
 
 

@@ -27,7 +27,7 @@ _CELL_HEIGHTS = {BOTH: 0.88, ONE_END: 0.6, NONE: 0.34, UNKNOWN: 0.15}
 _CellRun = tuple[int, int, int, str]
 
 
-def matrix(result: TopologyResult) -> Markup | None:
+def draw_matrix(result: TopologyResult) -> Markup | None:
     """Return the matrix as SVG, ordered by island, or None if it has too many nodes or cell runs to draw."""
     names = result.ordered_nodes
     runs: list[_CellRun] = []

@@ -28,19 +28,19 @@ class MemberRow(NamedTuple):
 
 def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
     """Return a row for each member, and then for each desired node that is not a member."""
-    rows = [_row(member, result) for member in table.members]
+    rows = [_member_row(member, result) for member in table.members]
     for name in result.outsiders:
         note = "unreachable" if name in result.unreachable else ""
         rows.append(MemberRow(_known_cells({NAME: name, STATE: "not a member", NOTE: note}), WARN))
     return rows
 
 
-def headings_of(rows: list[MemberRow]) -> list[str]:
+def used_headings(rows: list[MemberRow]) -> list[str]:
     """Return the headings of the columns that have a value."""
     return [heading for heading in _HEADINGS if any(heading in row.cells for row in rows)]
 
 
-def _state(member: Member, result: TopologyResult) -> tuple[str, str]:
+def _state_label(member: Member, result: TopologyResult) -> tuple[str, str]:
     """Return the label for the member's state, and its severity level."""
     is_cut_off = member.state == SILENT and member.name in result.views
     state = "cut off" if is_cut_off else STATE_WORDS.get(member.state, member.state)
@@ -49,8 +49,8 @@ def _state(member: Member, result: TopologyResult) -> tuple[str, str]:
     return state, NOTICE if member.state in (RUNS, UNSTARTED) else BAD
 
 
-def _row(member: Member, result: TopologyResult) -> MemberRow:
-    state, level = _state(member, result)
+def _member_row(member: Member, result: TopologyResult) -> MemberRow:
+    state, level = _state_label(member, result)
     stop = result.ok_to_stop.get(member.name)
     values = (
         member.display_name,
@@ -59,13 +59,13 @@ def _row(member: Member, result: TopologyResult) -> MemberRow:
         state,
         member.version,
         member.endpoint,
-        _size(member.db_size),
+        _format_bytes(member.db_size),
         member.raft_term,
         member.raft_index,
         member.lag,
-        _holdings(member),
+        _describe_held_data(member),
         stop and ("yes" if stop.ok else f"no: {stop.reason}"),
-        ", ".join(_notes(member, result)),
+        ", ".join(_member_notes(member, result)),
     )
     return MemberRow(_known_cells(dict(zip(_HEADINGS, values))), level)
 
@@ -74,7 +74,7 @@ def _known_cells(cells: dict[str, object]) -> dict[str, str]:
     return {heading: str(value) for heading, value in cells.items() if value not in (None, "")}
 
 
-def _notes(member: Member, result: TopologyResult) -> Iterator[str]:
+def _member_notes(member: Member, result: TopologyResult) -> Iterator[str]:
     if member.name in result.undesired:
         since = result.missing_since.get(member.name)
         yield f"not desired since {format_time(since)}" if since else "not desired"
@@ -82,14 +82,14 @@ def _notes(member: Member, result: TopologyResult) -> Iterator[str]:
         yield f"listed as {member.name}"
 
 
-def _holdings(member: Member) -> str:
+def _describe_held_data(member: Member) -> str:
     if member.holds is None:
         return ""
     held = (count(number, kind.replace("_", " ").removesuffix("s")) for kind, number in member.holds.items() if number)
     return ", ".join(held) or "nothing"
 
 
-def _size(size: int | None) -> str:
+def _format_bytes(size: int | None) -> str:
     """Format bytes in decimal units, as etcdctl does."""
     if size is None:
         return ""

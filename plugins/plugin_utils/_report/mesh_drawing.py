@@ -27,7 +27,7 @@ _MAX_MISSING_LINKS = 80
 _ZOOM = 1.25
 
 
-def graph(result: TopologyResult) -> Markup:
+def draw_graph(result: TopologyResult) -> Markup:
     """Return an SVG graph of the numbered nodes, their links and islands, and the planned connects."""
     plan = lay_out_graph([len(island) for island in result.islands], len(result.outside_islands))
     points = _node_positions(result, plan)

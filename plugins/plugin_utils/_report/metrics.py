@@ -11,12 +11,12 @@ from time import strptime
 from typing import NamedTuple
 
 from ...module_utils._model.reasons import VERDICTS
-from .topology_result import ActionRow, TopologyResult, by_name
+from .topology_result import ActionRow, TopologyResult, latest_results_by_name
 
 _PREFIX = "selfheal_cluster_"
 _STATUSES = ("complete", "partial", "failed")
-_TIME = "reading_timestamp_seconds"
-_ABSENT = "absent_seconds"
+_TIMESTAMP_METRIC = "reading_timestamp_seconds"
+_ABSENCE_METRIC = "absent_seconds"
 
 
 class _Sample(NamedTuple):
@@ -43,38 +43,38 @@ _HELP = {
     "paused": "1 if changes are paused, else 0.",
     "ok_to_stop": "1 if the member may stop now, else 0.",
     "maintenance": "1 for each member that is in maintenance.",
-    _ABSENT: "Seconds for which a member has been missing from the source.",
+    _ABSENCE_METRIC: "Seconds for which a member has been missing from the source.",
     "changed_timestamp_seconds": "Unix time at which a run last changed the cluster.",
-    _TIME: "Unix time at which the cluster was last read.",
+    _TIMESTAMP_METRIC: "Unix time at which the cluster was last read.",
 }
 """The help text of each metric, in output order."""
 
 
-def metrics(results: Sequence[TopologyResult]) -> str:
-    samples = [sample for result in by_name(results) for sample in _samples(result)]
-    return "".join(_family(metric, [s for s in samples if s.metric == metric]) for metric in _HELP)
+def format_metrics(results: Sequence[TopologyResult]) -> str:
+    samples = [sample for result in latest_results_by_name(results) for sample in _topology_samples(result)]
+    return "".join(_format_metric_family(metric, [s for s in samples if s.metric == metric]) for metric in _HELP)
 
 
 def without_timestamps(text: str) -> str:
     """Return the metrics without the samples that differ in every run, so that two files can be compared."""
-    varying = tuple(f"{_PREFIX}{metric}" for metric in (_TIME, _ABSENT))
+    varying = tuple(f"{_PREFIX}{metric}" for metric in (_TIMESTAMP_METRIC, _ABSENCE_METRIC))
     return "".join(line for line in text.splitlines(keepends=True) if not line.startswith(varying))
 
 
-def _family(metric: str, samples: Sequence[_Sample]) -> str:
+def _format_metric_family(metric: str, samples: Sequence[_Sample]) -> str:
     if not samples:
         return ""
     name = f"{_PREFIX}{metric}"
     lines = [f"# HELP {name} {_HELP[metric]}", f"# TYPE {name} gauge"]
-    lines += [f"{name}{{{_labels(sample)}}} {sample.value}" for sample in samples]
+    lines += [f"{name}{{{_format_labels(sample)}}} {sample.value}" for sample in samples]
     return "".join(f"{line}\n" for line in lines)
 
 
-def _labels(sample: _Sample) -> str:
-    return ",".join(f'{key}="{_escaped(value)}"' for key, value in sample.labels)
+def _format_labels(sample: _Sample) -> str:
+    return ",".join(f'{key}="{_escape_label_value(value)}"' for key, value in sample.labels)
 
 
-def _samples(result: TopologyResult) -> Iterator[_Sample]:
+def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
     topology = ("topology", result.topology)
 
     def sample(metric: str, value: int, *labels: tuple[str, str]) -> _Sample:
@@ -98,35 +98,35 @@ def _samples(result: TopologyResult) -> Iterator[_Sample]:
         yield sample("unreachable_nodes", len(result.unreachable))
         for action in ("connect", "prune"):
             if result.plan is not None:
-                yield sample("planned_nodes", _nodes(result.plan, action), ("action", action))
-            yield sample("refused_nodes", _nodes(result.refused, action), ("action", action))
-        if (seconds := _seconds(result.time)) is not None:
-            yield sample(_TIME, seconds)
+                yield sample("planned_nodes", _count_nodes(result.plan, action), ("action", action))
+            yield sample("refused_nodes", _count_nodes(result.refused, action), ("action", action))
+        if (seconds := _parse_timestamp(result.time)) is not None:
+            yield sample(_TIMESTAMP_METRIC, seconds)
             for node, time in result.missing_since.items():
-                yield sample(_ABSENT, max(0, seconds - (_seconds(time) or seconds)), ("node", node))
+                yield sample(_ABSENCE_METRIC, max(0, seconds - (_parse_timestamp(time) or seconds)), ("node", node))
     for node, answer in result.ok_to_stop.items():
         yield sample("ok_to_stop", int(answer.ok), ("node", node))
         if answer.maintenance_until:
             yield sample("maintenance", 1, ("node", node))
     if result.paused is not None:
         yield sample("paused", int(bool(result.paused)))
-    if (changed := _seconds(result.changed)) is not None:
+    if (changed := _parse_timestamp(result.changed)) is not None:
         yield sample("changed_timestamp_seconds", changed)
     for metric, done in (("connected_nodes", result.connected), ("pruned_nodes", result.pruned)):
         if done is not None:
             yield sample(metric, len({line.node for line in done}))
 
 
-def _nodes(lines: Sequence[ActionRow], action: str) -> int:
+def _count_nodes(lines: Sequence[ActionRow], action: str) -> int:
     return len({line.node for line in lines if line.action == action})
 
 
-def _seconds(time: str) -> int | None:
+def _parse_timestamp(time: str) -> int | None:
     try:
         return timegm(strptime(time, "%Y-%m-%dT%H:%M:%SZ"))
     except ValueError:
         return None
 
 
-def _escaped(value: str) -> str:
+def _escape_label_value(value: str) -> str:
     return value.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n")

@@ -12,7 +12,7 @@ from ...module_utils._io.text import printable
 from ...module_utils._results.node_explanation import unknown_node_message
 from .markup import truncate
 from .table import TableLine
-from .topology_result import ExplanationRow, TopologyResult, by_name
+from .topology_result import ExplanationRow, TopologyResult, latest_results_by_name
 from .words import BAD, GOOD, WARN
 
 _MAX_TEXT_LENGTH = 500
@@ -26,7 +26,7 @@ def node_explanations(query: str, results: Sequence[TopologyResult], width: int 
     :param query: the node as the user named it.
     :param width: the terminal's width, or 0 to turn wrapping off.
     """
-    ordered = by_name(results)
+    ordered = latest_results_by_name(results)
     lines: list[TableLine] = []
     for result in ordered:
         if result.knows_node:

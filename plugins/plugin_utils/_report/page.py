@@ -13,10 +13,10 @@ from urllib.parse import quote
 from markupsafe import Markup
 
 from ...module_utils._model.reasons import Verdict
-from .section import section
+from .section import build_section
 from .style import STYLE, STYLE_HASH
 from .templates import render_template
-from .topology_result import TopologyResult, by_name
+from .topology_result import TopologyResult, latest_results_by_name
 from .words import BAD, GOOD, NOTICE, STATUSES, WARN, Status, status_of
 
 _CONTENT_SECURITY_POLICY = (
@@ -48,7 +48,7 @@ def render_page(
         refresh=refresh,
         headline=_headline(ranked) if len(ranked) > 1 else None,
         sections=[
-            section(result, f"t{number}", commands.get(result.topology, ""))
+            build_section(result, f"t{number}", commands.get(result.topology, ""))
             for number, result in enumerate(ranked, start=1)
         ],
         policy=_CONTENT_SECURITY_POLICY,
@@ -63,7 +63,7 @@ def without_timestamps(text: str) -> str:
 
 
 def worst_first(results: Sequence[TopologyResult]) -> list[TopologyResult]:
-    return sorted(by_name(results), key=lambda result: status_of(result).rank)
+    return sorted(latest_results_by_name(results), key=lambda result: status_of(result).rank)
 
 
 def _favicon_url(colour: str) -> str:

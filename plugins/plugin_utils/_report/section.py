@@ -14,14 +14,14 @@ from ...module_utils._model.reasons import Reason
 from ...module_utils._results.causes import group_by_cause
 from ...module_utils._results.operations import event_word
 from . import mesh_drawing as graph
-from .findings import explanation
-from .legend import LegendItem, legend
+from .findings import explain_action
+from .legend import LegendItem, legend_items
 from .markup import format_time, truncate
-from .matrix import matrix
-from .members import MemberRow, headings_of, member_rows
+from .matrix import draw_matrix
+from .members import MemberRow, member_rows, used_headings
 from .node_list import NodeGroup, node_groups
 from .topology_result import ActionRow, EventRow, MemberList, TopologyResult
-from .words import Status, count, describe_reason, past_tense_verb, quorum_of, status_of, summary_of
+from .words import Status, count, describe_quorum, describe_reason, past_tense_verb, status_of, summarize_cluster
 
 _MAX_ROWS = 100
 _MAX_EVENTS = 50
@@ -30,14 +30,14 @@ _MAX_REASON_LENGTH = 1000
 _REASON_TITLES = {"failed": "The discovery failed", "partial": "The discovery is partial"}
 
 
-class Fact(NamedTuple):
+class HeadlineFigure(NamedTuple):
     name: str
     value: str
     classes: str = ""
     is_time: bool = False
 
 
-class Mesh(NamedTuple):
+class MeshDrawing(NamedTuple):
     """The drawing of a cluster's links, with its legend and node list. ``picture`` is None if it is too large."""
 
     size: str
@@ -47,7 +47,7 @@ class Mesh(NamedTuple):
     groups: list[NodeGroup]
 
 
-class Members(NamedTuple):
+class MemberTableView(NamedTuple):
     """A member table. ``votes`` is True for each running voter, and then False for each other voter."""
 
     headings: list[str]
@@ -57,7 +57,7 @@ class Members(NamedTuple):
     outlook: Status
 
 
-class Row(NamedTuple):
+class ListRow(NamedTuple):
     """One list item in a section: an action, an event, or plain ``text``."""
 
     text: str = ""
@@ -69,7 +69,7 @@ class Row(NamedTuple):
     preposition: str = "from"
 
 
-class Part(NamedTuple):
+class TitledList(NamedTuple):
     """A titled list in a section.
 
     ``empty_text`` is shown if there are no rows, ``omitted`` counts the rows that are not shown, and ``command``
@@ -77,7 +77,7 @@ class Part(NamedTuple):
     """
 
     title: str
-    rows: list[Row]
+    rows: list[ListRow]
     empty_text: str = ""
     omitted: int = 0
     command: str = ""
@@ -88,13 +88,13 @@ class Section(NamedTuple):
     topology: str
     status: Status
     sentence: str
-    facts: list[Fact]
-    mesh: Mesh | None
-    members: Members | None
-    parts: list[Part]
+    facts: list[HeadlineFigure]
+    mesh: MeshDrawing | None
+    members: MemberTableView | None
+    parts: list[TitledList]
 
 
-def section(result: TopologyResult, anchor: str, command: str) -> Section:
+def build_section(result: TopologyResult, anchor: str, command: str) -> Section:
     """Build the section for one topology.
 
     :param command: the command that converges the topology, or empty if it is unknown.
@@ -103,124 +103,134 @@ def section(result: TopologyResult, anchor: str, command: str) -> Section:
         anchor=anchor,
         topology=result.topology,
         status=status_of(result),
-        sentence=summary_of(result, with_causes=not result.views),
-        facts=list(_facts(result)),
-        mesh=_mesh(result) if result.ordered_nodes and not result.keeps_table else None,
-        members=_members(result, result.table) if result.table else None,
-        parts=[part for part in _parts(result, command) if part.rows or part.empty_text],
+        sentence=summarize_cluster(result, with_causes=not result.views),
+        facts=list(_headline_figures(result)),
+        mesh=_build_mesh_drawing(result) if result.ordered_nodes and not result.keeps_table else None,
+        members=_build_member_table(result, result.table) if result.table else None,
+        parts=[part for part in _titled_lists(result, command) if part.rows or part.empty_text],
     )
 
 
-def _facts(result: TopologyResult) -> Iterator[Fact]:
+def _headline_figures(result: TopologyResult) -> Iterator[HeadlineFigure]:
     """Yield the headline figures. Unknown figures are omitted, because 0 would be misleading."""
     known = result.was_read
     if result.has_desired_nodes:
-        yield _number("desired", len(result.desired))
+        yield _numeric_figure("desired", len(result.desired))
     if result.table:
-        yield _number("members", len(result.table.members))
+        yield _numeric_figure("members", len(result.table.members))
     elif known and not result.keeps_table:
-        yield _number("members", len(result.members))
-        yield _number("islands", len(result.islands), len(result.islands) > 1)
+        yield _numeric_figure("members", len(result.members))
+        yield _numeric_figure("islands", len(result.islands), len(result.islands) > 1)
         if result.missing_links is not None:
-            yield _number("missing links", result.missing_links, result.missing_links > 0)
+            yield _numeric_figure("missing links", result.missing_links, result.missing_links > 0)
     if known:
-        yield _number("unreachable", len(result.unreachable), bool(result.unreachable))
-        yield _number("refused", len(result.refused), bool(result.refused))
+        yield _numeric_figure("unreachable", len(result.unreachable), bool(result.unreachable))
+        yield _numeric_figure("refused", len(result.refused), bool(result.refused))
     if result.ok_to_stop:
-        yield _number("may stop", sum(answer.ok for answer in result.ok_to_stop.values()))
+        yield _numeric_figure("may stop", sum(answer.ok for answer in result.ok_to_stop.values()))
     if result.paused:
-        yield Fact("changes", "paused", "text wrong")
+        yield HeadlineFigure("changes", "paused", "text wrong")
     if result.status:
-        yield Fact("discovery", result.status, "text" if result.status == "complete" else "text wrong")
+        yield HeadlineFigure("discovery", result.status, "text" if result.status == "complete" else "text wrong")
     if result.time:
-        yield Fact("read" if known else "tried", result.time, "text", is_time=True)
+        yield HeadlineFigure("read" if known else "tried", result.time, "text", is_time=True)
 
 
-def _number(name: str, number: int, is_wrong: bool = False) -> Fact:
-    return Fact(name, f"{number:,}", "wrong" if is_wrong else "")
+def _numeric_figure(name: str, number: int, is_wrong: bool = False) -> HeadlineFigure:
+    return HeadlineFigure(name, f"{number:,}", "wrong" if is_wrong else "")
 
 
-def _mesh(result: TopologyResult) -> Mesh:
+def _build_mesh_drawing(result: TopologyResult) -> MeshDrawing:
     small = len(result.ordered_nodes) <= graph.MAX_NODES
-    return Mesh(
+    return MeshDrawing(
         size=count(result.ordered_nodes, "node"),
         is_graph=small,
-        picture=graph.graph(result) if small else matrix(result),
-        legend=list(legend(result, small)),
+        picture=graph.draw_graph(result) if small else draw_matrix(result),
+        legend=list(legend_items(result, small)),
         groups=list(node_groups(result)),
     )
 
 
-def _members(result: TopologyResult, table: MemberList) -> Members:
+def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTableView:
     rows = member_rows(result, table)
     votes = [number < table.running for number in range(len(table.voters))]
-    quorum = quorum_of(result, table)
+    quorum = describe_quorum(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
-    return Members(headings_of(rows), rows, votes, table.quorum, outlook)
+    return MemberTableView(used_headings(rows), rows, votes, table.quorum, outlook)
 
 
-def _parts(result: TopologyResult, command: str) -> Iterator[Part]:
+def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:
     reasons = [reason for reason in result.reasons if reason not in result.failure]
-    yield _part(
+    yield _build_titled_list(
         _REASON_TITLES.get(result.status, "Why the cluster is not whole"),
-        (Row(truncate(one, _MAX_REASON_LENGTH)) for one in reasons),
+        (ListRow(truncate(one, _MAX_REASON_LENGTH)) for one in reasons),
     )
     if result.keeps_table:
         causes = group_by_cause(result.unreachable)
-        yield _part(
+        yield _build_titled_list(
             "Unreachable",
-            (Row(node=result.abbreviate(names), why=truncate(why, _MAX_REASON_LENGTH)) for names, why in causes),
+            (ListRow(node=result.abbreviate(names), why=truncate(why, _MAX_REASON_LENGTH)) for names, why in causes),
         )
     if result.plan is not None:
         planned = [row for row in result.plan if row.action in ("connect", "prune")]
-        part = _part("Planned changes", (_action(row, result) for row in planned), "None." if result.was_read else "")
+        part = _build_titled_list(
+            "Planned changes", (_action_row(row, result) for row in planned), "None." if result.was_read else ""
+        )
         yield part._replace(command=command if planned else "")
     if result.connected is not None or result.pruned is not None:
         done = (
-            _action(row, result)._replace(word=past_tense_verb(row), why="") if row.operation else _action(row, result)
+            _action_row(row, result)._replace(word=past_tense_verb(row), why="")
+            if row.operation
+            else _action_row(row, result)
             for row in result.done
         )
-        yield _part("Changes made", done, "None were needed." if result.converged else "None.")
+        yield _build_titled_list("Changes made", done, "None were needed." if result.converged else "None.")
     waiting = [row for row in result.refused if row.reason == Reason.AWAITING_START]
-    yield _part("Waiting to be started", (_action(row, result)._replace(word="") for row in waiting))
-    yield _part("Refused changes", (_action(row, result) for row in result.refused if row not in waiting))
+    yield _build_titled_list("Waiting to be started", (_action_row(row, result)._replace(word="") for row in waiting))
+    yield _build_titled_list(
+        "Refused changes", (_action_row(row, result) for row in result.refused if row not in waiting)
+    )
     if result.paused:
-        yield _part("Paused", [Row(truncate(result.paused, _MAX_REASON_LENGTH))])
+        yield _build_titled_list("Paused", [ListRow(truncate(result.paused, _MAX_REASON_LENGTH))])
     stops = [(result.display_name(name), answer) for name, answer in result.ok_to_stop.items()]
     in_maintenance = ((name, one.maintenance_until) for name, one in stops if one.maintenance_until)
-    yield _part("In maintenance", (Row(node=name, why=f"until {format_time(until)}") for name, until in in_maintenance))
+    yield _build_titled_list(
+        "In maintenance", (ListRow(node=name, why=f"until {format_time(until)}") for name, until in in_maintenance)
+    )
     blocked = ((name, one.detail) for name, one in stops if not one.ok)
-    yield _part("May not stop", (Row(node=name, why=truncate(why, _MAX_REASON_LENGTH)) for name, why in blocked))
+    yield _build_titled_list(
+        "May not stop", (ListRow(node=name, why=truncate(why, _MAX_REASON_LENGTH)) for name, why in blocked)
+    )
     if result.changing:
-        yield _part("Change in progress", [Row(truncate(result.changing, _MAX_REASON_LENGTH))])
-    yield _part("Recent changes", (_event(event, result) for event in reversed(result.changes)))
+        yield _build_titled_list("Change in progress", [ListRow(truncate(result.changing, _MAX_REASON_LENGTH))])
+    yield _build_titled_list("Recent changes", (_event_row(event, result) for event in reversed(result.changes)))
     newest = reversed(result.events[-_MAX_EVENTS:])
-    yield _part("Recent events", (_event(event, result) for event in newest), total=len(result.events))
+    yield _build_titled_list("Recent events", (_event_row(event, result) for event in newest), total=len(result.events))
 
 
-def _part(title: str, rows: Iterable[Row], empty_text: str = "", total: int = 0) -> Part:
+def _build_titled_list(title: str, rows: Iterable[ListRow], empty_text: str = "", total: int = 0) -> TitledList:
     """Build a titled list, truncated to the maximum number of rows.
 
     :param total: the full number of rows, if ``rows`` is already truncated.
     """
     rows = list(rows)
-    return Part(title, rows[:_MAX_ROWS], empty_text, max(total, len(rows)) - len(rows[:_MAX_ROWS]))
+    return TitledList(title, rows[:_MAX_ROWS], empty_text, max(total, len(rows)) - len(rows[:_MAX_ROWS]))
 
 
-def _action(row: ActionRow, result: TopologyResult) -> Row:
+def _action_row(row: ActionRow, result: TopologyResult) -> ListRow:
     observer = result.display_name(row.observer) if row.observer != row.node else ""
     why = (
         ""
         if row.operation and row.reason in (Reason.MISSING, Reason.ISLAND)
-        else truncate(explanation(row, result), _MAX_REASON_LENGTH)
+        else truncate(explain_action(row, result), _MAX_REASON_LENGTH)
     )
     node, preposition = result.display_name(row.node), "via" if row.operation else "from"
-    return Row(word=row.verb.infinitive, node=node, observer=observer, why=why, preposition=preposition)
+    return ListRow(word=row.verb.infinitive, node=node, observer=observer, why=why, preposition=preposition)
 
 
-def _event(event: EventRow, result: TopologyResult) -> Row:
+def _event_row(event: EventRow, result: TopologyResult) -> ListRow:
     why = describe_reason(truncate(event.reason, _MAX_REASON_LENGTH))
     if event.run:
         why = f"{why}, by the run {event.run}"
     word = event_word(event.event, event.operation).replace("_", " ")
-    return Row(word=word, node=result.display_name(event.node), time=event.time, why=why)
+    return ListRow(word=word, node=result.display_name(event.node), time=event.time, why=why)

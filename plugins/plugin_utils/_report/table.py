@@ -14,8 +14,8 @@ from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Verdict
 from . import findings, members
 from .markup import format_time, truncate
-from .topology_result import ActionRow, MemberList, TopologyResult, by_name
-from .words import GOOD, past_tense_verb, quorum_of, status_of
+from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name
+from .words import GOOD, describe_quorum, past_tense_verb, status_of
 
 _HEADINGS = ("TOPOLOGY", "VERDICT", "NODES", "ISLANDS", "UNREACHABLE", "REFUSED", "DONE")
 _NUMERIC_COLUMNS = ("NODES", "ISLANDS", "UNREACHABLE", "REFUSED")
@@ -46,48 +46,48 @@ def table(
     :param width: the terminal's width, or 0 to turn wrapping off.
     :param is_limited: whether ``--limit`` selected the topologies.
     """
-    ordered = by_name(results)
+    ordered = latest_results_by_name(results)
     lines: list[TableLine] = []
     listed = set()
     for result in ordered:
         is_wanted = is_limited or len(ordered) <= _LARGE_FLEET or result.verdict != Verdict.WHOLE
         if result.table and result.plan is not None and is_wanted:  # only an inspection returns a plan
-            lines += _member_list(result, result.table, width)
+            lines += _member_list_lines(result, result.table, width)
             listed.add(result.topology)
     kinds = {result.keeps_table for result in ordered if result.was_read}
     headings = [heading for heading in _HEADINGS if heading != "ISLANDS" or kinds != {True}]
-    rows = _aligned(headings, [dict(zip(_HEADINGS, _cells(result, would))) for result in ordered])
+    rows = _align_columns(headings, [dict(zip(_HEADINGS, _topology_cells(result, would))) for result in ordered])
     lines += map(TableLine, rows, (GOOD, *(status_of(result).level for result in ordered)))
     for result in ordered:
         level = status_of(result).level
-        texts = details(result, would, with_quorum=result.topology not in listed)
-        lines += [TableLine(line, level) for text in texts for line in _wrapped(text, width)]
+        texts = detail_lines(result, would, with_quorum=result.topology not in listed)
+        lines += [TableLine(line, level) for text in texts for line in _wrap_text(text, width)]
     return lines
 
 
-def details(result: TopologyResult, would: bool = False, with_quorum: bool = False) -> list[str]:
+def detail_lines(result: TopologyResult, would: bool = False, with_quorum: bool = False) -> list[str]:
     """Return the lines that are shown below the table for one topology."""
-    return [printable(f"{result.topology}: {text}") for text in _details(result, would, with_quorum)]
+    return [printable(f"{result.topology}: {text}") for text in _change_and_problem_lines(result, would, with_quorum)]
 
 
-def _member_list(result: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
+def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -> Iterator[TableLine]:
     rows = members.member_rows(result, listed)
     cells = [{heading.upper(): printable(text) for heading, text in row.cells.items()} for row in rows]
-    headings = members.headings_of(rows)
+    headings = members.used_headings(rows)
     for dropped in range(len(_OPTIONAL_COLUMNS) + 1):
-        texts = _aligned([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
+        texts = _align_columns([one.upper() for one in headings if one not in _OPTIONAL_COLUMNS[:dropped]], cells)
         if not width or max(map(len, texts)) + 2 <= width:
             break
     yield TableLine(printable(f"{result.topology}: {listed.system} members"))
     yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
-    quorum = quorum_of(result, listed)
-    yield from (TableLine(line, quorum.level) for line in _wrapped(printable(quorum.label), width))
+    quorum = describe_quorum(result, listed)
+    yield from (TableLine(line, quorum.level) for line in _wrap_text(printable(quorum.label), width))
     yield TableLine("")
 
 
-def diagrams(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
+def diagram_lines(results: Sequence[TopologyResult]) -> Iterator[TableLine]:
     """Yield each topology's diagram, and below it every planned and refused action."""
-    for result in by_name(results):
+    for result in latest_results_by_name(results):
         actions = [
             f"{row.verb.infinitive} {result.display_name(row.node)}"
             f"{f' from {result.display_name(row.observer)}' if row.observer else ''}"
@@ -113,22 +113,24 @@ def node_counts(result: TopologyResult) -> tuple[int, int] | None:
     return len(result.desired.intersection(largest)), len(result.desired)
 
 
-def _details(result: TopologyResult, would: bool, with_quorum: bool) -> Iterator[str]:
+def _change_and_problem_lines(result: TopologyResult, would: bool, with_quorum: bool) -> Iterator[str]:
     """Yield one line for each kind of change and each problem."""
     failure = "" if result.verdict == Verdict.NO_NODE_ANSWERS and result.unreachable else result.failure
     if failure:
         yield truncate("; ".join(failure.splitlines()), _MAX_TEXT_LENGTH)
-    for verb, rows in _by_verb(result.done, would).items():
+    for verb, rows in _group_by_verb(result.done, would).items():
         # A joining node loses its own data, so name the cluster that it joins.
         hosts = {row.observer for row in rows if row.operation == Operation.JOIN}
         to = f" to {result.abbreviate(hosts)}" if len(hosts) == 1 else ""
         yield f"{verb} {result.abbreviate({row.node for row in rows})}{to}"
     planned = (row for row in result.plan or () if row.action in ("connect", "prune"))
-    for verb, rows in _by_verb(planned, would=True).items():
+    for verb, rows in _group_by_verb(planned, would=True).items():
         yield f"{verb} {result.abbreviate({row.node for row in rows})}"
-    yield from (truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable(result) if one.fact not in failure)
+    yield from (
+        truncate(one.text, _MAX_TEXT_LENGTH) for one in findings.unreachable_findings(result) if one.fact not in failure
+    )
     if with_quorum and result.table and result.table.tolerance < 1 and len(result.table.voters) > 2:
-        yield quorum_of(result, result.table).label
+        yield describe_quorum(result, result.table).label
     if result.paused:
         yield f"paused: {truncate(result.paused, _MAX_TEXT_LENGTH)}"
     for name, answer in result.ok_to_stop.items():
@@ -139,8 +141,8 @@ def _details(result: TopologyResult, would: bool, with_quorum: bool) -> Iterator
         yield from (f"may not stop: {text}" for text in _blocked_stops(result))
     if result.changing:
         yield f"being changed by {truncate(result.changing, _MAX_TEXT_LENGTH)}"
-    yield from (finding.text for finding in findings.refusals(result))
-    reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reasons(result)]
+    yield from (finding.text for finding in findings.refusal_findings(result))
+    reasons = [truncate(finding.text, _MAX_TEXT_LENGTH) for finding in findings.reason_findings(result)]
     yield from reasons[:_MAX_REASONS]
     if len(reasons) > _MAX_REASONS:
         yield f"and {len(reasons) - _MAX_REASONS} more reasons"
@@ -153,19 +155,19 @@ def _blocked_stops(result: TopologyResult) -> Iterator[str]:
         yield f"{result.abbreviate(name for name in blocked if blocked[name] == reason)} ({reason})"
 
 
-def _by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:
+def _group_by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[ActionRow]]:
     groups: dict[str, list[ActionRow]] = {}
     for row in rows:
         groups.setdefault(past_tense_verb(row, would), []).append(row)
     return groups
 
 
-def _cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
+def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     nodes = node_counts(result)
     if nodes and result.table:
         nodes = sum(one.state == RUNS and one.name in result.desired for one in result.table.voters), nodes[1]
     known = result.was_read
-    counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _by_verb(result.done, would).items())
+    counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _group_by_verb(result.done, would).items())
     return (
         printable(result.topology),
         status_of(result).label,
@@ -177,7 +179,7 @@ def _cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     )
 
 
-def _aligned(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> list[str]:
+def _align_columns(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> list[str]:
     """Lay out the headings and the rows as columns."""
     grid = [
         headings,
@@ -188,7 +190,7 @@ def _aligned(headings: Sequence[str], rows: Sequence[dict[str, str]]) -> list[st
     return ["  ".join(pad(cell, width) for pad, cell, width in zip(pads, row, widths)).rstrip() for row in grid]
 
 
-def _wrapped(text: str, width: int) -> list[str]:
+def _wrap_text(text: str, width: int) -> list[str]:
     if not width:
         return [f"  {text}"]
     return textwrap.wrap(

@@ -16,14 +16,14 @@ from ansible.utils.color import ANSIBLE_COLOR, stringc
 from ansible.utils.display import Display
 
 from ...module_utils._results.events import utc_now
-from .check import check_json, check_lines, line_of
+from .check import check_json, check_lines, format_check_line
 from .files import ReportFile
 from .findings import omitted_findings
 from .node_explanation import node_explanations
-from .table import TableLine, details, diagrams, table
+from .table import TableLine, detail_lines, diagram_lines, table
 from .topology_result import TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN
-from .writing import path_of, write_files
+from .writing import absolute_path, write_files
 
 _COLOURS = {BAD: "COLOR_ERROR", WARN: "COLOR_WARN", NOTICE: "COLOR_CHANGED", GOOD: "COLOR_OK"}
 _WIDTH_WITHOUT_TERMINAL = 79
@@ -46,17 +46,17 @@ def show_table(
         )
     else:
         lines = table(topology_results, check_mode, width, is_limited=bool(variables.get("ansible_limit")))
-        _warn_of_omitted_findings(topology_results, lambda one: " ".join(details(one)))
-    print_lines([*diagrams(topology_results), *lines] if Display().verbosity else lines)
+        _warn_of_omitted_findings(topology_results, lambda one: " ".join(detail_lines(one)))
+    print_lines([*diagram_lines(topology_results), *lines] if Display().verbosity else lines)
     return write_files(topology_results, options, variables, check_mode)
 
 
 def show_check(topology_results: Sequence[TopologyResult], allow: Sequence[str], output: str | None) -> None:
     """Print one line for each topology, and write the same facts as JSON to ``output``."""
-    _warn_of_omitted_findings(topology_results, line_of)
+    _warn_of_omitted_findings(topology_results, format_check_line)
     print_lines(check_lines(topology_results, allow))
     if output:
-        path = path_of(output)
+        path = absolute_path(output)
         try:
             ReportFile(path, check_json(topology_results, allow, utc_now()), 0o644, str).write(check_mode=False)
         except OSError as error:
@@ -94,7 +94,9 @@ def _warn_of_omitted_findings(
 def print_lines(lines: Sequence[TableLine]) -> None:
     """Print the lines in as few messages as possible, on the standard error if the standard output is JSON."""
     callback = str(C.DEFAULT_STDOUT_CALLBACK).rpartition(".")[2]
-    for message in _messages(map(_coloured, lines), _AWX_MESSAGE_LIMIT if callback == "awx_display" else sys.maxsize):
+    for message in _split_into_messages(
+        map(_colour_line, lines), _AWX_MESSAGE_LIMIT if callback == "awx_display" else sys.maxsize
+    ):
         Display().display(message, stderr="json" in callback, screen_only=True)
     Display().display("\n".join(line.text for line in lines), log_only=True)
 
@@ -105,12 +107,12 @@ def _terminal_width() -> int:
     return columns if ANSIBLE_COLOR or columns != _WIDTH_WITHOUT_TERMINAL else 0
 
 
-def _coloured(line: TableLine) -> str:
+def _colour_line(line: TableLine) -> str:
     colour = getattr(C, _COLOURS[line.level])
     return str(stringc(line.text, colour)) if colour else line.text
 
 
-def _messages(lines: Iterable[str], longest: int) -> Iterator[str]:
+def _split_into_messages(lines: Iterable[str], longest: int) -> Iterator[str]:
     """Join whole lines into messages of at most ``longest`` characters, counting two characters per line ending."""
     taken: list[str] = []
     length = 0

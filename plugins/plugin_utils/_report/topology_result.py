@@ -231,64 +231,65 @@ def parse_result(topology: str, result: Any, failure: str = "") -> TopologyResul
     :param failure: why the run failed, if the result does not say.
     """
     raw = result if isinstance(result, Mapping) and not result.get("skipped") else {}
-    unreachable = _texts(raw.get("unreachable_nodes"))
-    desired, members = frozenset(_names(raw.get("desired"))), frozenset(_names(raw.get("members")))
-    views = {name: frozenset(_names(peers)) for name, peers in _mapping(raw.get("views")).items()}
+    unreachable = _as_string_dict(raw.get("unreachable_nodes"))
+    desired, members = frozenset(_as_string_list(raw.get("desired"))), frozenset(_as_string_list(raw.get("members")))
+    views = {name: frozenset(_as_string_list(peers)) for name, peers in _as_dict(raw.get("views")).items()}
     # A large cluster's result omits complete views. Restore them for each desired member that is not unreachable.
     for name in desired & members - views.keys() - unreachable.keys():
         views[name] = members - {name}
-    table = _table(_mapping(raw.get("table")))
+    table = _parse_member_list(_as_dict(raw.get("table")))
     return TopologyResult(
         topology=topology,
-        time=_text(raw.get("time")),
-        failure=_failure(raw, failure).removeprefix(f"topology {topology!r}: "),
-        failed_on=tuple(_names(raw.get("failed_on"))),
+        time=_as_string(raw.get("time")),
+        failure=_failure_message(raw, failure).removeprefix(f"topology {topology!r}: "),
+        failed_on=tuple(_as_string_list(raw.get("failed_on"))),
         host_unreachable=raw.get("unreachable") is True,
-        status=_text(raw.get("status")),
-        verdict=_text(raw.get("verdict")),
-        reasons=tuple(_names(raw.get("reasons"))),
+        status=_as_string(raw.get("status")),
+        verdict=_as_string(raw.get("verdict")),
+        reasons=tuple(_as_string_list(raw.get("reasons"))),
         converged=raw.get("converged") is True,
         desired=desired,
         members=members,
         views=views,
         islands=tuple(
             sorted(
-                (natural_sorted(_names(island)) for island in _list(raw.get("islands")) if island), key=_largest_first
+                (natural_sorted(_as_string_list(island)) for island in _as_list(raw.get("islands")) if island),
+                key=_largest_first,
             )
         ),
         unreachable=unreachable,
-        refused=tuple(_refusals(raw)),
+        refused=tuple(_parse_refusals(raw)),
         plan=tuple(_action_rows(raw["plan"])) if "plan" in raw else None,
         connected=tuple(_action_rows(raw["connected"], "connect")) if "connected" in raw else None,
         pruned=tuple(_action_rows(raw["pruned"], "prune")) if "pruned" in raw else None,
-        events=tuple(_events(raw.get("events"))),
-        missing_since=_texts(_mapping(raw.get("memory")).get("missing")),
-        paused=_text(_mapping(raw["memory"]).get("paused")) if "memory" in raw else None,
-        changed=_text(_mapping(raw.get("memory")).get("changed")),
-        changes=tuple(_events(raw.get("changes"))),
-        changing=_text(raw.get("changing")),
-        story=tuple(_explanation_rows(_mapping(raw.get("story")).get("lines"))),
+        events=tuple(_parse_events(raw.get("events"))),
+        missing_since=_as_string_dict(_as_dict(raw.get("memory")).get("missing")),
+        paused=_as_string(_as_dict(raw["memory"]).get("paused")) if "memory" in raw else None,
+        changed=_as_string(_as_dict(raw.get("memory")).get("changed")),
+        changes=tuple(_parse_events(raw.get("changes"))),
+        changing=_as_string(raw.get("changing")),
+        story=tuple(_explanation_rows(_as_dict(raw.get("story")).get("lines"))),
         keeps_table=raw.get("keeps_table") is True or table is not None,
         table=table,
-        done=tuple(_done(raw)),
+        done=tuple(_parse_finished_actions(raw)),
         failed_connects=frozenset(
-            _text(step.get("node"))
-            for step in map(_mapping, _list(raw.get("steps")))
+            _as_string(step.get("node"))
+            for step in map(_as_dict, _as_list(raw.get("steps")))
             if (step.get("verb"), step.get("state")) == ("connect", "failed")
         ),
-        diagram=tuple(map(_text, _list(raw.get("picture")))),
-        knows_node=bool(_mapping(raw.get("story")).get("nodes")),
-        ok_to_stop={name: _stop_answer(_mapping(one)) for name, one in _mapping(raw.get("ok_to_stop")).items()},
+        diagram=tuple(map(_as_string, _as_list(raw.get("picture")))),
+        knows_node=bool(_as_dict(raw.get("story")).get("nodes")),
+        ok_to_stop={name: _stop_answer(_as_dict(one)) for name, one in _as_dict(raw.get("ok_to_stop")).items()},
     )
 
 
 def _stop_answer(raw: Mapping[str, Any]) -> StopAnswer:
-    first = _mapping(next(iter(_list(raw.get("reasons"))), None))
+    first = _as_dict(next(iter(_as_list(raw.get("reasons"))), None))
     texts = (first.get("reason"), first.get("detail"), raw.get("maintenance_until"))
-    return StopAnswer(raw.get("ok") is True, *map(_text, texts))
+    return StopAnswer(raw.get("ok") is True, *map(_as_string, texts))
 
 
-def by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:
+def latest_results_by_name(results: Sequence[TopologyResult]) -> list[TopologyResult]:
     """Return the last result of each topology, sorted naturally by name."""
     latest = {topology_result.topology: topology_result for topology_result in results}
     return [latest[name] for name in natural_sorted(latest)]
@@ -298,9 +299,9 @@ def _largest_first(island: Sequence[str]) -> int:
     return -len(island)
 
 
-def _failure(raw: Mapping[str, Any], failure: str) -> str:
+def _failure_message(raw: Mapping[str, Any], failure: str) -> str:
     if raw.get("unreachable") is True or raw.get("failed") is True or _failure_was_suppressed(raw):
-        return _text(raw.get("msg")) or failure or "the run failed without a reason"
+        return _as_string(raw.get("msg")) or failure or "the run failed without a reason"
     if not raw:
         return failure or "there is no result"
     return failure
@@ -315,32 +316,32 @@ def _failure_was_suppressed(raw: Mapping[str, Any]) -> bool:
 
 
 def _action_rows(value: Any, action: str = "") -> Iterator[ActionRow]:
-    return (_row(line, action) for line in _list(value) if isinstance(line, Mapping))
+    return (_parse_action_row(line, action) for line in _as_list(value) if isinstance(line, Mapping))
 
 
-def _row(line: Mapping[str, Any], action: str) -> ActionRow:
-    kind = action or _text(line.get("action"))
-    return ActionRow(kind, *(_text(line.get(key)) for key in ("node", "observer", "reason", "operation")))
+def _parse_action_row(line: Mapping[str, Any], action: str) -> ActionRow:
+    kind = action or _as_string(line.get("action"))
+    return ActionRow(kind, *(_as_string(line.get(key)) for key in ("node", "observer", "reason", "operation")))
 
 
-def _refusals(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
+def _parse_refusals(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
     details = {
-        (_text(cause.get("action")), _text(cause.get("reason")), node): _text(cause.get("detail"))
-        for cause in map(_mapping, _list(raw.get("refusal_causes")))
-        for node in _names(cause.get("nodes"))
+        (_as_string(cause.get("action")), _as_string(cause.get("reason")), node): _as_string(cause.get("detail"))
+        for cause in map(_as_dict, _as_list(raw.get("refusal_causes")))
+        for node in _as_string_list(cause.get("nodes"))
     }
     for row in _action_rows(raw.get("refused")):
         yield row._replace(detail=details.get((row.action, row.reason, row.node), ""))
 
 
-def _done(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
+def _parse_finished_actions(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
     """Yield the finished operations in their order, then the connects and prunes that have no such operation."""
     changes = [*_action_rows(raw.get("connected"), "connect"), *_action_rows(raw.get("pruned"), "prune")]
     changed = {(row.action, row.node) for row in changes}
     finished: dict[ActionRow, None] = {}
     begun = {}
-    for step in map(_mapping, _list(raw.get("steps"))):
-        row = _row(step, _text(step.get("verb")))._replace(reason="")
+    for step in map(_as_dict, _as_list(raw.get("steps"))):
+        row = _parse_action_row(step, _as_string(step.get("verb")))._replace(reason="")
         if row.operation and (row.action, row.node) in changed:
             # A learner is in the table at once, although its step stays pending until it has a vote.
             is_added = step.get("state") == "pending" and row.operation == Operation.ADD_LEARNER
@@ -353,70 +354,74 @@ def _done(raw: Mapping[str, Any]) -> Iterator[ActionRow]:
     yield from (begun.get((row.action, row.node), row) for row in changes if (row.action, row.node) in changed)
 
 
-def _events(value: Any) -> Iterator[EventRow]:
-    for event in _list(value):
+def _parse_events(value: Any) -> Iterator[EventRow]:
+    for event in _as_list(value):
         if isinstance(event, Mapping):
-            yield EventRow(*(_text(event.get(key)) for key in ("event", "node", "reason", "time", "run", "operation")))
+            yield EventRow(
+                *(_as_string(event.get(key)) for key in ("event", "node", "reason", "time", "run", "operation"))
+            )
 
 
-def _table(raw: Mapping[str, Any]) -> MemberList | None:
-    quorum, tolerance = _number(raw.get("quorum")), _number(raw.get("tolerance"))
+def _parse_member_list(raw: Mapping[str, Any]) -> MemberList | None:
+    quorum, tolerance = _as_int_or_none(raw.get("quorum")), _as_int_or_none(raw.get("tolerance"))
     if quorum is None or tolerance is None:
         return None
-    members = [_member(_mapping(member)) for member in _list(raw.get("members"))]
+    members = [_parse_member(_as_dict(member)) for member in _as_list(raw.get("members"))]
     place = {name: number for number, name in enumerate(natural_sorted(member.display_name for member in members))}
     members.sort(key=lambda member: place[member.display_name])
-    return MemberList(_text(raw.get("system")), _text(raw.get("leader")), quorum, tolerance, tuple(members))
+    return MemberList(_as_string(raw.get("system")), _as_string(raw.get("leader")), quorum, tolerance, tuple(members))
 
 
-def _member(raw: Mapping[str, Any]) -> Member:
-    name, holds = _text(raw.get("name")), raw.get("holds")
+def _parse_member(raw: Mapping[str, Any]) -> Member:
+    name, holds = _as_string(raw.get("name")), raw.get("holds")
     return Member(
         name=name,
         # A member has no name of its own before its first start.
-        display_name=name if raw.get("state") == UNSTARTED else _text(raw.get("display_name")) or name,
-        id=_text(raw.get("id")),
-        role=_text(raw.get("role")),
-        state=_text(raw.get("state")),
+        display_name=name if raw.get("state") == UNSTARTED else _as_string(raw.get("display_name")) or name,
+        id=_as_string(raw.get("id")),
+        role=_as_string(raw.get("role")),
+        state=_as_string(raw.get("state")),
         votes=raw.get("voter") is True,
-        version=_text(raw.get("version")),
-        endpoint=_text(raw.get("endpoint")),
-        db_size=_number(raw.get("db_size")),
-        raft_term=_number(raw.get("raft_term")),
-        raft_index=_number(raw.get("raft_index")),
-        lag=_number(raw.get("lag")),
-        holds=None if holds is None else {kind: _number(number) or 0 for kind, number in _mapping(holds).items()},
+        version=_as_string(raw.get("version")),
+        endpoint=_as_string(raw.get("endpoint")),
+        db_size=_as_int_or_none(raw.get("db_size")),
+        raft_term=_as_int_or_none(raw.get("raft_term")),
+        raft_index=_as_int_or_none(raw.get("raft_index")),
+        lag=_as_int_or_none(raw.get("lag")),
+        holds=None
+        if holds is None
+        else {kind: _as_int_or_none(number) or 0 for kind, number in _as_dict(holds).items()},
     )
 
 
 def _explanation_rows(value: Any) -> Iterator[ExplanationRow]:
-    for line in _list(value):
+    for line in _as_list(value):
         if isinstance(line, Mapping):
             good = line.get("good")
             yield ExplanationRow(
-                _text(line.get("part")), _text(line.get("text")), good if isinstance(good, bool) else None
+                _as_string(line.get("part")), _as_string(line.get("text")), good if isinstance(good, bool) else None
             )
 
 
-def _list(value: Any) -> Sequence[Any]:
+def _as_list(value: Any) -> Sequence[Any]:
     return value if isinstance(value, (list, tuple)) else ()
 
 
-def _mapping(value: Any) -> dict[str, Any]:
+def _as_dict(value: Any) -> dict[str, Any]:
     return {str(key): item for key, item in value.items()} if isinstance(value, Mapping) else {}
 
 
-def _names(value: Any) -> list[str]:
-    return [str(item) for item in _list(value)]
+def _as_string_list(value: Any) -> list[str]:
+    return [str(item) for item in _as_list(value)]
 
 
-def _texts(value: Any) -> dict[str, str]:
-    return {key: _text(item) for key, item in _mapping(value).items()}
+def _as_string_dict(value: Any) -> dict[str, str]:
+    return {key: _as_string(item) for key, item in _as_dict(value).items()}
 
 
-def _number(value: Any) -> int | None:
+def _as_int_or_none(value: Any) -> int | None:
     return value if isinstance(value, int) and not isinstance(value, bool) else None
 
 
-def _text(value: Any) -> str:
+def _as_string(value: Any) -> str:
     return "" if value is None else str(value)

@@ -51,7 +51,7 @@ def status_of(result: TopologyResult) -> Status:
     return status
 
 
-def summary_of(result: TopologyResult, with_causes: bool = True) -> str:
+def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
     """Describe the cluster and name the nodes at fault.
 
     :param with_causes: whether to add why nodes are unreachable.
@@ -66,13 +66,13 @@ def summary_of(result: TopologyResult, with_causes: bool = True) -> str:
     if status == STATUSES[Verdict.EMPTY]:
         known = f"{count(result.members, 'member')} known" if result.members else "no member could be queried"
         return f"The source lists no nodes; {known}."
-    shape = quorum_of(result, result.table).label if result.table else _membership_summary(result)
+    shape = describe_quorum(result, result.table).label if result.table else _membership_summary(result)
     faults = (f"{label}: {result.abbreviate(names)}." for label, names in _describe_faults(result) if names)
     text = " ".join(filter(None, (f"{shape}.", *faults, _describe_unreachable(result, with_causes))))
     return f"{text} The run failed: {result.failure}" if result.failure and not result.failed_on else text
 
 
-def quorum_of(result: TopologyResult, table: MemberList) -> Status:
+def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
     has_leader = all(member.role != Role.MEMBER for member in table.members)
     running = f"{table.running} of {count(table.voters, 'voter' if has_leader else 'member')} running"

@@ -48,7 +48,7 @@ def write_files(
     return result
 
 
-def path_of(path: str) -> Path:
+def absolute_path(path: str) -> Path:
     """Return the absolute path. A relative path starts at Ansible's working directory, not at the playbook's."""
     return Path(path).absolute()
 
@@ -60,9 +60,11 @@ def _report_files(
     refresh = _parse_refresh_seconds(options["refresh"])
     if options["page"]:
         text = page.render_page(results, options["title"], utc_now(), refresh, _converge_commands(variables))
-        yield ReportFile(path_of(options["page"]), text, mode, page.without_timestamps)
+        yield ReportFile(absolute_path(options["page"]), text, mode, page.without_timestamps)
     if options["metrics"]:
-        yield ReportFile(path_of(options["metrics"]), metrics.metrics(results), mode, metrics.without_timestamps)
+        yield ReportFile(
+            absolute_path(options["metrics"]), metrics.format_metrics(results), mode, metrics.without_timestamps
+        )
 
 
 def _converge_commands(variables: Mapping[str, Any]) -> dict[str, str]:

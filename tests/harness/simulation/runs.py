@@ -22,7 +22,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.reconc
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.directory import topology_directory
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, TopologyState
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, TopologyState
 
 from tests.harness.simulation.cluster import Cluster, SimulatedDriver
 
@@ -64,7 +64,7 @@ class Runs:
         self.folder = Path(topology_directory(str(place / "memory"), self.topology) or "")
 
     def open_state(self) -> TopologyState:
-        return TopologyState(self.topology, str(self.folder), backend=Backend(clock=self.clock))
+        return TopologyState(self.topology, str(self.folder), backend=StateBackend(clock=self.clock))
 
     def converge(self, listed: Iterable[str] | Discovery, check: bool = False) -> MembershipResult:
         record = RunRecord("chat", False, check)

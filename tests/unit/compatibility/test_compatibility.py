@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.clock import Moment
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.schema import decode_state, encode_state
-from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import Backend, open_state
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import StateBackend, open_state
 
 from .interface import RELEASED, interface_of
 
@@ -49,7 +49,7 @@ def test_topologies_find_their_state_of_version_1(tmp_path, monkeypatch):
     monkeypatch.setattr("time.time", lambda: NOW.wall)
     shutil.copytree(STATE, tmp_path / "state")
     chat, kv = (
-        open_state(topology_of(params), str(tmp_path / "state"), backend=Backend(clock=lambda: NOW))
+        open_state(topology_of(params), str(tmp_path / "state"), backend=StateBackend(clock=lambda: NOW))
         for params in (CHAT, KV)
     )
     assert (chat.problems, kv.problems) == ([], [])

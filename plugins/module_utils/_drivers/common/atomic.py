@@ -32,10 +32,10 @@ async def atomic(part: Callable[[], Awaitable[T]]) -> T:
 async def apply_and_report(action: Action, change: Callable[[], Awaitable[Outcome]], report: OutcomeCallback) -> None:
     """Perform and report one action as an atomic part."""
 
-    async def part() -> None:
+    async def change_then_report() -> None:
         report(action, await change())
 
-    await atomic(part)
+    await atomic(change_then_report)
 
 
 async def run_concurrently(parts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:

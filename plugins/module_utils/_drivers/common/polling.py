@@ -29,18 +29,18 @@ async def poll_until(holds: Callable[[], Awaitable[bool]], seconds: float, poll:
 
 
 async def poll_until_stable(
-    holds: Callable[[], Awaitable[bool]], seconds: float, lasts: float, poll: float = _POLL_SECONDS
+    holds: Callable[[], Awaitable[bool]], seconds: float, stable_seconds: float, poll: float = _POLL_SECONDS
 ) -> None:
-    """Wait until the condition holds, then keep checking for ``lasts`` seconds or until it breaks.
+    """Wait until the condition holds, then keep checking for ``stable_seconds`` seconds or until it breaks.
 
     The caller reads the outcome from the state that ``holds`` saw last.
     """
 
-    async def broken() -> bool:
+    async def is_violated() -> bool:
         return not await holds()
 
     if await poll_until(holds, seconds, poll):
-        await poll_until(broken, lasts, poll)
+        await poll_until(is_violated, stable_seconds, poll)
 
 
 async def observe_until_settled(

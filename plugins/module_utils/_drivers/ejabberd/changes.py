@@ -159,12 +159,12 @@ class Leaver:
             return
         reasons: dict[Action, Optional[str]] = {}
 
-        async def call(action: Action) -> None:
+        async def call_for_action(action: Action) -> None:
             reasons[action] = await self._call_leave_or_forget(action)
 
         async def call_each() -> None:
             for action in actions:
-                await atomic(partial(call, action))
+                await atomic(partial(call_for_action, action))
 
         async def verify() -> None:
             report_problems(await self._verify_removals(reasons, staying), report)

@@ -24,7 +24,7 @@ _DIGEST_BYTES = 32
 _UNSAFE_IN_FILE_NAME = re.compile(r"[^A-Za-z0-9_.-]+")
 
 
-class Backup(NamedTuple):
+class BackupOptions(NamedTuple):
     """The backup options: the directory, how many snapshots of the topology to keep, and the timeout of a snapshot."""
 
     folder: str
@@ -32,7 +32,7 @@ class Backup(NamedTuple):
     seconds: float
 
 
-async def save(gateway: Gateway, topology: str, backup: Backup) -> None:
+async def save_snapshot(gateway: Gateway, topology: str, backup: BackupOptions) -> None:
     """Download and verify a snapshot, then delete the topology's oldest snapshots.
 
     :param gateway: a separate gateway to a member. It is closed at the end.
@@ -56,7 +56,7 @@ async def save(gateway: Gateway, topology: str, backup: Backup) -> None:
             os.replace(download.path, path)
         finally:
             download.close()
-        _remove_old(backup, prefix)
+        _remove_old_snapshots(backup, prefix)
 
 
 class _Download:
@@ -95,7 +95,7 @@ class _Download:
             os.unlink(self.path)
 
 
-def _remove_old(backup: Backup, prefix: str) -> None:
+def _remove_old_snapshots(backup: BackupOptions, prefix: str) -> None:
     pattern = re.compile(re.escape(prefix) + r"-\d{8}T\d{6}Z\.db")
     for name in sorted(filter(pattern.fullmatch, os.listdir(backup.folder)))[: -backup.keep]:
         os.unlink(os.path.join(backup.folder, name))

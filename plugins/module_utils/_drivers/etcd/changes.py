@@ -18,14 +18,14 @@ from .connection import NotConnected
 from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, Gateway, NoQuorum, Refused
 from .layout import Layout, start_advice
 from .members import EtcdMembers
-from .replies import Status, decimal, list_in
+from .replies import Status, id_to_decimal, list_in
 
 _FIRST_POLL, _LAST_POLL = 0.01, 0.5
 _NOTHING_DONE_CODES = (3, 5, 7, 9, 12, 16)
 """The gRPC status codes that prove that nothing was done. After any other code the change may still be committed."""
 _NOTHING_DONE_TEXTS = ("unhealthy cluster", "no leader", FOR_LEARNER, "not enough started members")
 """etcd's errors that prove that nothing was done, whatever their code."""
-_BEHIND = "in sync with leader"
+_LEARNER_BEHIND_TEXT = "in sync with leader"
 
 
 async def add(members: EtcdMembers, step: Step, layout: Layout) -> Outcome:
@@ -52,9 +52,9 @@ async def promote(members: EtcdMembers, step: Step, learner: Member, seconds: fl
     via, own = members.gateway(step.via), members.gateway(step.node)
     now = asyncio.get_running_loop().time
     deadline, poll = now() + seconds, _FIRST_POLL
-    committed = await _status(via, members.seconds)
+    committed = await _status_or_none(via, members.seconds)
     while True:
-        status = await _status(own, members.seconds)
+        status = await _status_or_none(own, members.seconds)
         if not committed or not status:
             return Failed(f"{step.action.node if committed else step.action.observer} no longer responds")
         if (status.details.raft_index or 0) >= (committed.details.raft_index or 0) and await _try_promote(
@@ -69,7 +69,7 @@ async def promote(members: EtcdMembers, step: Step, learner: Member, seconds: fl
         poll = min(2 * poll, _LAST_POLL)
 
     async def is_voter() -> bool:
-        status = await _status(own, members.seconds)
+        status = await _status_or_none(own, members.seconds)
         return not status or not status.learner
 
     # Until the member has applied its promotion, it would count as a voter without a quorum and block the next step.
@@ -83,7 +83,7 @@ async def update_peer_urls(members: EtcdMembers, step: Step, member: Member, url
     Never call this for a learner: etcd's update also clears the learner flag in the member list.
     """
     via = members.gateway(step.via)
-    await via.call("cluster/member/update", members.seconds, ID=decimal(member.id), peerURLs=urls)
+    await via.call("cluster/member/update", members.seconds, ID=id_to_decimal(member.id), peerURLs=urls)
 
     async def is_connected() -> bool:
         return await _is_connected(members, via, member) is not False
@@ -95,7 +95,7 @@ async def update_peer_urls(members: EtcdMembers, step: Step, member: Member, url
 async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
     """Remove a member. If it is running, its process exits."""
     try:
-        await members.gateway(step.via).call("cluster/member/remove", members.seconds, ID=decimal(member.id))
+        await members.gateway(step.via).call("cluster/member/remove", members.seconds, ID=id_to_decimal(member.id))
     except Refused as refused:
         if refused.code != NOT_FOUND:
             raise
@@ -106,7 +106,7 @@ async def transfer_leadership(members: EtcdMembers, step: Step, successor: str) 
     """Make the member with the id ``successor`` the leader, if possible. An election would take a second longer."""
     with contextlib.suppress(UnreachableError, Refused):
         gateway = members.gateway(step.node)
-        await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=decimal(successor))
+        await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor))
 
 
 def classify(error: Exception) -> Union[Failed, Retry, Unknown]:
@@ -122,7 +122,7 @@ def classify(error: Exception) -> Union[Failed, Retry, Unknown]:
     return Retry(reason) if error.code == UNAVAILABLE else Failed(reason)
 
 
-async def _status(gateway: Gateway, seconds: float) -> Optional[Status]:
+async def _status_or_none(gateway: Gateway, seconds: float) -> Optional[Status]:
     try:
         return await gateway.status(seconds)
     except (UnreachableError, Refused, ValueError, KeyError):
@@ -132,9 +132,9 @@ async def _status(gateway: Gateway, seconds: float) -> Optional[Status]:
 async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:
     """Request the promotion. Return False if etcd refuses because the learner is behind."""
     try:
-        await via.call("cluster/member/promote", seconds, ID=decimal(learner.id))
+        await via.call("cluster/member/promote", seconds, ID=id_to_decimal(learner.id))
     except Refused as refused:
-        if _BEHIND not in str(refused):
+        if _LEARNER_BEHIND_TEXT not in str(refused):
             raise
         return False
     return True

@@ -24,7 +24,7 @@ from ..base import OutcomeCallback, Phase
 from ..common.member_lists import Member, NodePorts
 from ..common.tls_config import TLS
 from ..table_driver import Retry, Step, TableDriver
-from .backup import Backup, save
+from .backup import BackupOptions, save_snapshot
 from .changes import add, classify, promote, remove, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
 from .gateway import Refused
@@ -34,8 +34,8 @@ from .members import EtcdMembers, Place
 from .ports import check_nodes, check_peer_addresses
 from .table_builder import MemberStatus, Snapshot, annotated
 
-_ID = re.compile(r"[0-9A-Fa-f]{1,16}")
-_CATCH_UP = 30.0
+_MEMBER_ID = re.compile(r"[0-9A-Fa-f]{1,16}")
+_CATCH_UP_SECONDS = 30.0
 """Seconds for which a run waits for a learner to catch up. A learner with little data takes 0.2 s."""
 _SNAPSHOT_MAX_AGE = 600.0
 """Seconds after which another snapshot is saved before a change. Only a loop lasts that long."""
@@ -44,7 +44,7 @@ _SNAPSHOT_MAX_AGE = 600.0
 def _check_ids(option: str, value: Sequence[str]) -> None:
     """Accept only member ids. A name would also match the member that replaces the lost one."""
     for one in value:
-        if not _ID.fullmatch(one.strip()):
+        if not _MEMBER_ID.fullmatch(one.strip()):
             raise OptionError(option, f"{one!r} is not a member id: use the first column of etcdctl member list")
 
 
@@ -87,7 +87,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         self._http_ports: dict[Member, Optional[HttpPort]] = {}
         self._awaited_learners: set[str] = set()
         folder = config["backup"]
-        self._backup = Backup(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
+        self._backup = BackupOptions(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
         self._saved_at: Optional[float] = None
         self.preparation = f"save a snapshot in {folder}" if folder else ""
 
@@ -103,7 +103,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         if not step.member:
             return await add(self._etcd, step, self._layout)
         if step.action.operation == Operation.PROMOTE:
-            wait = 0.0 if step.member.id in self._awaited_learners else _CATCH_UP
+            wait = 0.0 if step.member.id in self._awaited_learners else _CATCH_UP_SECONDS
             self._awaited_learners.add(step.member.id)
             return await promote(self._etcd, step, step.member, wait)
         if step.action.operation == Operation.UPDATE_PEER_URL:
@@ -179,7 +179,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
         if not self._backup or (self._saved_at is not None and now - self._saved_at < _SNAPSHOT_MAX_AGE):
             return None
         try:
-            await save(self._etcd.gateway(via).copy(), self._topology, self._backup)
+            await save_snapshot(self._etcd.gateway(via).copy(), self._topology, self._backup)
         except (OSError, ValueError, UnreachableError, Refused) as error:
             return Failed(f"the snapshot could not be saved (driver_config.backup), so nothing is changed: {error}")
         self._saved_at = now

@@ -15,7 +15,7 @@ from ..._io.text import one_line
 from ..._model.errors import ClusterError, UnreachableError
 from ..common.polling import poll_until
 from .connection import Connection, NoAnswer
-from .replies import Status, status_in
+from .replies import Status, parse_status
 
 UNAVAILABLE, NOT_FOUND = 14, 5
 """gRPC status codes."""
@@ -104,7 +104,7 @@ class Gateway:
 
         :raises ValueError: the reply is malformed.
         """
-        return status_in(await self.call("maintenance/status", seconds))
+        return parse_status(await self.call("maintenance/status", seconds))
 
     async def metrics(self, seconds: float) -> Optional[str]:
         """Return the member's metrics in the Prometheus text format, or None if the port serves no etcd metrics."""

@@ -57,7 +57,7 @@ class Layout:
             self._client_port(node),
             (given[0].port if given else None) or self._peer_port(node),
             frozenset((host, port) for host in own_hosts for port in listed),
-            frozenset([*(one.host for one in given), self._host(node, _peers)]),
+            frozenset([*(one.host for one in given), self._url_host(node, _peer_urls_of)]),
         )
 
     def peer_urls(self, node: Node) -> tuple[str, ...]:
@@ -67,7 +67,9 @@ class Layout:
         """
         given = peer_addresses_of(node, self.config)
         if not given and self._has_peer_network():
-            example, member = next(pair for pair in self.examples if not self._is_at(pair[0], pair[1].peers))
+            example, member = next(
+                pair for pair in self.examples if not self._urls_point_to_node(pair[0], pair[1].peers)
+            )
             raise ValueError(
                 f"its peer address is unknown, because the members' peer URLs are not at their listed addresses "
                 f"({example.name} is listed at {host_of(example)} and has {','.join(member.peers)}). Set its peer "
@@ -77,11 +79,11 @@ class Layout:
         # A mix of schemes means that the cluster is migrating to https.
         is_encrypted = any(url.startswith("https:") for one in self.members if one.started for url in one.peers)
         port = self._peer_port(node)
-        endpoints = given or [Endpoint(self._host(node, _peers))]
+        endpoints = given or [Endpoint(self._url_host(node, _peer_urls_of))]
         if not port and not all(one.port for one in endpoints):
             raise ValueError(f"its peer port cannot be derived from the ports of the members: {_SET_PEER_PORT}")
-        urls = _urls(endpoints, HTTPS if is_encrypted else HTTP, port)
-        taken = self._in_use(urls, self.members)
+        urls = _build_sorted_urls(endpoints, HTTPS if is_encrypted else HTTP, port)
+        taken = self._first_url_in_use(urls, self.members)
         if taken and (given or self._client_port(node)):
             raise ValueError(f"its peer URL would be {taken}, but a member uses that host and port: {_SET_PEER_PORT}")
         return urls
@@ -89,17 +91,21 @@ class Layout:
     def move(self, node: Node, member: Member) -> Move:
         """Return the peer URLs at which a member that its peers cannot reach probably listens now."""
         old = next(filter(None, map(try_parse_endpoint, member.peers)), None)
-        given, host = peer_addresses_of(node, self.config), self._host(node, _peers)
+        given, host = peer_addresses_of(node, self.config), self._url_host(node, _peer_urls_of)
         if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
             return Move()
         port = self.config["peer_port"] or node.peer_port or old.port
-        urls = _urls(given or [Endpoint(host)], old.scheme or HTTP, port)
-        if set(urls) == set(member.peers) or (not given and self._is_at(node, member.peers) and port == old.port):
+        urls = _build_sorted_urls(given or [Endpoint(host)], old.scheme or HTTP, port)
+        if set(urls) == set(member.peers) or (
+            not given and self._urls_point_to_node(node, member.peers) and port == old.port
+        ):
             return Move()
         # A member publishes its client URLs at each start. A host name is never replaced by an address.
-        is_confirmed = self._is_at(node, member.clients) and not (canonical(host) and not canonical(old.host))
+        is_confirmed = self._urls_point_to_node(node, member.clients) and not (
+            canonical(host) and not canonical(old.host)
+        )
         others = [one for one in self.members if one.id != member.id]
-        return Move(urls, bool(given or is_confirmed) and not self._in_use(urls, others))
+        return Move(urls, bool(given or is_confirmed) and not self._first_url_in_use(urls, others))
 
     def start_options(
         self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
@@ -115,7 +121,7 @@ class Layout:
         usual = next(filter(None, clients), Endpoint("", CLIENT_PORT, HTTP))
         peer_host = next(iter(hosts_in(member.peers)), "")
         host = self._client_host(node, peer_host) if node else peer_host
-        client = _url(usual.scheme or HTTP, host, (node and self._client_port(node)) or usual.port)
+        client = _build_url(usual.scheme or HTTP, host, (node and self._client_port(node)) or usual.port)
         options = {
             "ETCD_NAME": name,
             "ETCD_LISTEN_PEER_URLS": _listen_urls(member.peers),
@@ -123,7 +129,7 @@ class Layout:
         }
         if self.http_port:
             port = self.config["client_port"] or (node and node.known_port) or self.http_port.http
-            options["ETCD_LISTEN_CLIENT_HTTP_URLS"] = _listen_urls([_url(usual.scheme or HTTP, host, port)])
+            options["ETCD_LISTEN_CLIENT_HTTP_URLS"] = _listen_urls([_build_url(usual.scheme or HTTP, host, port)])
         return {
             **options,
             "ETCD_ADVERTISE_CLIENT_URLS": client,
@@ -148,13 +154,13 @@ class Layout:
         }
         return port_of(client + distances.pop()) if len(distances) == 1 else None
 
-    def _host(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> str:
+    def _url_host(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> str:
         """Return the host for a node's URL: its name if the members are registered by name, and else its address.
 
         The name is shortened or completed as the members' names are, such as ``etcd-3.etcd`` in a StatefulSet.
         """
         name = host_name_of(node)
-        names = [(host_name_of(one), host) for one, member in self.examples for host in _names(urls_of(member))]
+        names = [(host_name_of(one), host) for one, member in self.examples for host in _host_names_in(urls_of(member))]
         if not name or not names:
             return host_of(node)
         if any(listed == host for listed, host in names):
@@ -171,24 +177,30 @@ class Layout:
         """Return the host for a node's client URL. It is the peer host if the members use one host for both."""
         has_one_host = all(set(hosts_in(one.peers)) == set(hosts_in(one.clients)) for _node, one in self.examples)
         is_derived = not peer_addresses_of(node, self.config)
-        return peer_host if has_one_host and (is_derived or self._has_peer_network()) else self._host(node, _clients)
+        return (
+            peer_host
+            if has_one_host and (is_derived or self._has_peer_network())
+            else self._url_host(node, _client_urls_of)
+        )
 
     def _has_peer_network(self) -> bool:
         """Return True if most members have their peer URLs at other addresses than the source lists."""
-        at_node = {member.id for node, member in self.examples if self._is_at(node, member.peers)}
+        at_node = {member.id for node, member in self.examples if self._urls_point_to_node(node, member.peers)}
         return 2 * len(at_node) < len({member.id for _node, member in self.examples})
 
-    def _is_at(self, node: Node, urls: Sequence[str]) -> bool:
+    def _urls_point_to_node(self, node: Node, urls: Sequence[str]) -> bool:
         """Return True if one of the URLs has the node's name or address."""
-        own = self._places(host_of(node)) | {self._host(node, _peers)}
+        own = self._host_aliases(host_of(node)) | {self._url_host(node, _peer_urls_of)}
         # A name that does not resolve here is a client host too, so it is not on a separate network.
-        shared = {host for _node, one in self.examples for host in _names(one.clients) if not self.addresses.get(host)}
-        return any(own & self._places(host) or normalize_host(host) in shared for host in hosts_in(urls))
+        shared = {
+            host for _node, one in self.examples for host in _host_names_in(one.clients) if not self.addresses.get(host)
+        }
+        return any(own & self._host_aliases(host) or normalize_host(host) in shared for host in hosts_in(urls))
 
-    def _places(self, host: str) -> set[str]:
+    def _host_aliases(self, host: str) -> set[str]:
         return {normalize_host(place) for place in (host, *self.addresses.get(host, ()))}
 
-    def _in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
+    def _first_url_in_use(self, urls: Iterable[str], members: Sequence[Member]) -> Optional[str]:
         """Return the first URL whose host and port one of the members uses."""
         used = hosts_and_ports_in(url for member in members for url in (*member.peers, *member.clients))
         return next((url for url in urls if hosts_and_ports_in([url]) & used), None)
@@ -196,7 +208,7 @@ class Layout:
 
 def host_name_of(node: Node) -> Optional[str]:
     """Return the node's name as a host name, or None if it is an IP address or not a host at all."""
-    return next(iter(_names([node.name.rpartition("@")[2]])), None)
+    return next(iter(_host_names_in([node.name.rpartition("@")[2]])), None)
 
 
 def start_advice(member: Member, options: Mapping[str, str]) -> str:
@@ -205,26 +217,26 @@ def start_advice(member: Member, options: Mapping[str, str]) -> str:
     return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"
 
 
-def _peers(member: Member) -> Sequence[str]:
+def _peer_urls_of(member: Member) -> Sequence[str]:
     return member.peers
 
 
-def _clients(member: Member) -> Sequence[str]:
+def _client_urls_of(member: Member) -> Sequence[str]:
     return member.clients
 
 
-def _names(urls: Iterable[str]) -> list[str]:
+def _host_names_in(urls: Iterable[str]) -> list[str]:
     """Return the hosts of URLs that are names and not IP addresses."""
     return [normalize_host(host) for host in hosts_in(urls) if not canonical(host.partition("%")[0])]
 
 
-def _url(scheme: str, host: str, port: Optional[int]) -> str:
+def _build_url(scheme: str, host: str, port: Optional[int]) -> str:
     return f"{scheme}://{Endpoint(host, port).authority}"
 
 
-def _urls(endpoints: Iterable[Endpoint], scheme: str, port: Optional[int]) -> tuple[str, ...]:
+def _build_sorted_urls(endpoints: Iterable[Endpoint], scheme: str, port: Optional[int]) -> tuple[str, ...]:
     """Return the endpoints as URLs, sorted as etcd stores them. ``scheme`` and ``port`` are the defaults."""
-    return tuple(sorted({_url(one.scheme or scheme, one.host, one.port or port) for one in endpoints}))
+    return tuple(sorted({_build_url(one.scheme or scheme, one.host, one.port or port) for one in endpoints}))
 
 
 def _listen_urls(urls: Iterable[str]) -> str:
@@ -232,4 +244,4 @@ def _listen_urls(urls: Iterable[str]) -> str:
     endpoints = [one for one in map(try_parse_endpoint, urls) if one]
     named = {one.port for one in endpoints if not canonical(one.host)}
     listen = (one._replace(host="0.0.0.0") if one.port in named else one for one in endpoints)  # noqa: S104
-    return ",".join(_urls(listen, HTTP, None))
+    return ",".join(_build_sorted_urls(listen, HTTP, None))

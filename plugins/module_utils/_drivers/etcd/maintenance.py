@@ -15,22 +15,24 @@ from ..._model.member_table import Entry, MemberTable
 from ..._model.nodes import Node
 from ..._model.readiness import Readiness
 from .members import EtcdMembers
-from .replies import decimal
+from .replies import id_to_decimal
 
 
 def readiness_of(table: Optional[MemberTable]) -> Readiness:
     """Report the leader as active, if another voter can take over."""
-    return Readiness(active=frozenset({table.leader})) if table and table.leader and _successor(table) else Readiness()
+    return (
+        Readiness(active=frozenset({table.leader})) if table and table.leader and _next_leader(table) else Readiness()
+    )
 
 
 async def hand_over(members: EtcdMembers, leader: Node, table: MemberTable) -> None:
     """Transfer the leadership. etcd replies once the successor leads."""
-    successor = _successor(table)
+    successor = _next_leader(table)
     if successor:
         gateway = members.gateway(leader)
-        await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=decimal(successor.id))
+        await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor.id))
 
 
-def _successor(table: MemberTable) -> Optional[Entry]:
+def _next_leader(table: MemberTable) -> Optional[Entry]:
     """Return the first running voter by name. A run in that order has then restarted it already."""
     return min((entry for entry in table.running if entry.name != table.leader), key=lambda one: one.name, default=None)

@@ -14,8 +14,8 @@ from typing import Any, Mapping, NamedTuple, Optional, Sequence
 from ..._model.member_table import Details
 from ..common.member_lists import Member
 
-_ACTIVE = re.compile(r'^etcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} 1$', re.MULTILINE)
-_MOST_MEMBERS = 1000
+_ACTIVE_PEER_METRIC = re.compile(r'^etcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} 1$', re.MULTILINE)
+_MAX_MEMBERS = 1000
 
 
 class Status(NamedTuple):
@@ -35,7 +35,7 @@ class Alarm(NamedTuple):
     member: str
 
 
-def status_in(reply: Mapping[str, Any]) -> Status:
+def parse_status(reply: Mapping[str, Any]) -> Status:
     """Parse the reply to ``maintenance/status``.
 
     :raises ValueError: the reply is malformed.
@@ -43,15 +43,15 @@ def status_in(reply: Mapping[str, Any]) -> Status:
     header = reply.get("header")
     if not isinstance(header, Mapping):
         raise ValueError("the status has no header")
-    leader = _id(reply.get("leader", 0))
-    figures = {key: _number(reply[key]) for key in ("dbSize", "raftTerm", "raftIndex") if key in reply}
+    leader = _parse_id(reply.get("leader", 0))
+    figures = {key: _parse_number(reply[key]) for key in ("dbSize", "raftTerm", "raftIndex") if key in reply}
     details = Details(
         version=str(reply.get("version", "")) or None,
         db_size=figures.get("dbSize"),
         raft_term=figures.get("raftTerm"),
         raft_index=figures.get("raftIndex"),
     )
-    member, cluster = _id(header["member_id"]), _id(header["cluster_id"])
+    member, cluster = _parse_id(header["member_id"]), _parse_id(header["cluster_id"])
     return Status(member, cluster, None if leader == "0" else leader, bool(reply.get("isLearner")), details)
 
 
@@ -61,9 +61,9 @@ def list_in(reply: Mapping[str, Any]) -> tuple[Member, ...]:
     :raises ValueError: the reply is malformed.
     """
     members = reply.get("members")
-    if not isinstance(members, list) or not 0 < len(members) <= _MOST_MEMBERS:
+    if not isinstance(members, list) or not 0 < len(members) <= _MAX_MEMBERS:
         raise ValueError("the member list is empty or too long")
-    return tuple(sorted(map(_member, members), key=lambda member: int(member.id, 16)))
+    return tuple(sorted(map(_parse_member, members), key=lambda member: int(member.id, 16)))
 
 
 def alarms_in(reply: Mapping[str, Any]) -> frozenset[Alarm]:
@@ -74,7 +74,7 @@ def alarms_in(reply: Mapping[str, Any]) -> frozenset[Alarm]:
     alarms = reply.get("alarms", [])
     if not isinstance(alarms, list) or not all(isinstance(alarm, Mapping) for alarm in alarms):
         raise ValueError("the alarms are not a list")
-    return frozenset(Alarm(str(alarm.get("alarm", "")), _id(alarm.get("memberID", 0))) for alarm in alarms)
+    return frozenset(Alarm(str(alarm.get("alarm", "")), _parse_id(alarm.get("memberID", 0))) for alarm in alarms)
 
 
 def connected_in(metrics: str) -> frozenset[str]:
@@ -83,38 +83,38 @@ def connected_in(metrics: str) -> frozenset[str]:
     A killed peer is missing at once, and a frozen peer after 5 s. A peer that does not listen at its registered peer
     URL is missing too, even if it has connected to the member (measured on 3.4.23).
     """
-    return frozenset(f"{int(remote, 16):x}" for remote in _ACTIVE.findall(metrics))
+    return frozenset(f"{int(remote, 16):x}" for remote in _ACTIVE_PEER_METRIC.findall(metrics))
 
 
-def _member(member: Any) -> Member:
+def _parse_member(member: Any) -> Member:
     if not isinstance(member, Mapping):
         raise ValueError("a member is not an object")
     return Member(
-        _id(member.get("ID")),
+        _parse_id(member.get("ID")),
         str(member.get("name", "")),
-        _urls(member.get("peerURLs", [])),
-        _urls(member.get("clientURLs", [])),
+        _parse_urls(member.get("peerURLs", [])),
+        _parse_urls(member.get("clientURLs", [])),
         voter=not member.get("isLearner"),
         started=bool(member.get("name")),
     )
 
 
-def _urls(value: Any) -> tuple[str, ...]:
+def _parse_urls(value: Any) -> tuple[str, ...]:
     if not isinstance(value, Sequence) or isinstance(value, str) or not all(isinstance(item, str) for item in value):
         raise ValueError("a member's URLs are not a list of strings")
     return tuple(value)
 
 
-def decimal(member_id: str) -> str:
+def id_to_decimal(member_id: str) -> str:
     """Convert a hexadecimal id to the decimal string that requests need."""
     return str(int(member_id, 16))
 
 
-def _id(value: Any) -> str:
-    return f"{_number(value):x}"
+def _parse_id(value: Any) -> str:
+    return f"{_parse_number(value):x}"
 
 
-def _number(value: Any) -> int:
+def _parse_number(value: Any) -> int:
     number = int(value) if isinstance(value, (int, str)) and not isinstance(value, bool) else -1
     if not 0 <= number < 1 << 64:
         raise ValueError(f"{value!r} is not an unsigned 64-bit number")

@@ -16,7 +16,7 @@ from .layout import Layout, Move, start_advice
 from .ports import peer_addresses_of
 from .replies import Alarm
 
-_SUPPORTED = ("3.4.", "3.5.", "3.6.", "3.7.")
+_SUPPORTED_VERSIONS = ("3.4.", "3.5.", "3.6.", "3.7.")
 
 
 @dataclass(frozen=True)
@@ -38,14 +38,14 @@ def annotated(table: MemberTable, snapshot: Snapshot, layout: Layout, nodes: Map
     :param nodes: the desired nodes, by name.
     """
     members = snapshot.main.members
-    notes = [_unsupported_version(snapshot), *_unused_options(snapshot, layout, nodes), _no_space(snapshot)]
+    notes = [_unsupported_version(snapshot), *_unused_options(snapshot, layout, nodes), _no_space_warning(snapshot)]
     return replace(
         table,
         entries=tuple(
             _with_advice(entry, member, snapshot, layout, nodes.get(entry.name))
             for entry, member in zip(table.entries, members)
         ),
-        blocker=_doubt(table, snapshot),
+        blocker=_table_blocker(table, snapshot),
         foreign_nodes={
             name: _foreign_advice(report, snapshot.main, table.by_name.get(name))
             for name, report in snapshot.foreign_nodes.items()
@@ -62,7 +62,7 @@ def _with_advice(entry: Entry, member: Member, snapshot: Snapshot, layout: Layou
     else:
         entry = entry._replace(to_remove=f"If it is gone for good, add {member.id} to driver_config.lost, or {command}")
     if entry.state == DEAD:
-        todo = f"The other members have lost member {member.id} too: start it again. {_if_wiped(member.id)}"
+        todo = f"The other members have lost member {member.id} too: start it again. {_lost_data_advice(member.id)}"
         return entry._replace(start_instructions=todo)
     if entry.state == UNSTARTED and member.peers:
         options = layout.start_options(member, snapshot.main.members, entry.name, node)
@@ -78,7 +78,7 @@ def _with_advice(entry: Entry, member: Member, snapshot: Snapshot, layout: Layou
     return entry
 
 
-def _if_wiped(member_id: str) -> str:
+def _lost_data_advice(member_id: str) -> str:
     return f"If its data is gone, add {member_id} to driver_config.lost, and the node is added again as a new member"
 
 
@@ -119,11 +119,11 @@ def _foreign_advice(report: MemberStatus, main: MemberStatus, entry: Optional[En
         problem = f"it belongs to another cluster (id {report.cluster}; this cluster is {main.cluster})"
     advice = f"{problem}. To make it join, stop it and move its data directory away"
     if entry and entry.state != UNSTARTED:
-        return f"{advice}. This cluster still has member {entry.id} at its address. {_if_wiped(entry.id)}"
+        return f"{advice}. This cluster still has member {entry.id} at its address. {_lost_data_advice(entry.id)}"
     return f"{advice}. The next run prints its start options"
 
 
-def _doubt(table: MemberTable, snapshot: Snapshot) -> str:
+def _table_blocker(table: MemberTable, snapshot: Snapshot) -> str:
     if not any(report.proven for report in snapshot.responding.values()):
         return f"etcd cannot commit requests: {describe_responding_voters(table.entries)}. Bring back enough voters"
     damaged = _members_with_alarm("CORRUPT", snapshot)
@@ -138,7 +138,7 @@ def _doubt(table: MemberTable, snapshot: Snapshot) -> str:
 def _unsupported_version(snapshot: Snapshot) -> str:
     for report in snapshot.responding.values():
         version = report.details.version
-        if version and not version.startswith(_SUPPORTED):
+        if version and not version.startswith(_SUPPORTED_VERSIONS):
             return f"a member runs etcd {version}, and this driver is written for etcd 3.4 to 3.7"
     return ""
 
@@ -158,7 +158,7 @@ def _unused_options(snapshot: Snapshot, layout: Layout, nodes: Mapping[str, Node
         yield f"driver_config.peer_addresses: the source lists no node named {', '.join(unlisted)}"
 
 
-def _no_space(snapshot: Snapshot) -> str:
+def _no_space_warning(snapshot: Snapshot) -> str:
     full = _members_with_alarm("NOSPACE", snapshot)
     remedy = "compact and defragment it, and then run: etcdctl alarm disarm"
     problem = f"etcd refuses all writes, because the database of {full} has reached its quota (NOSPACE)"

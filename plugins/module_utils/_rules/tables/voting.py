@@ -117,7 +117,7 @@ class VotingRules(Rules):
 
     def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return why this member may not be removed now: it may be a listed node, or may be running."""
-        entry = _entry(name, observation)
+        entry = _table_entry(name, observation)
         if not entry:
             return None
         if entry.state == UNSTARTED and not (entry.added_by_run and not entry.voter):
@@ -134,7 +134,7 @@ class VotingRules(Rules):
         return None
 
     def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
-        table, entry = observation.member_table, _entry(name, observation)
+        table, entry = observation.member_table, _table_entry(name, observation)
         if not table or not entry:
             return
         obstacle = self._live_removal_obstacle(entry, leaving, table) if entry.state == RUNS else None
@@ -206,14 +206,14 @@ class VotingRules(Rules):
             return self.removal_blocker(observation)
         if action.kind == CONNECT:
             return self._addition_obstacle(observation, observation.members)
-        entry = _entry(action.node, observation)
+        entry = _table_entry(action.node, observation)
         # A running member is only ever removed in the first stage, so this one was dead when the plan was made.
         if entry and entry.state == RUNS:
             return Obstacle(Reason.PRUNE_LIVE, "it is responding again")
         return self.removal_blocker(observation) or self.member_obstacle(action.node, observation)
 
 
-def _entry(name: str, observation: Observation) -> Optional[Entry]:
+def _table_entry(name: str, observation: Observation) -> Optional[Entry]:
     return observation.member_table.by_name.get(name) if observation.member_table else None
 
 

@@ -133,7 +133,7 @@ def test_a_driver_reports_the_change_that_it_finishes_after_an_interruption(
         await asyncio.sleep(10)
         return Done()
 
-    monkeypatch.setattr(TableDriver, "_change", done)
+    monkeypatch.setattr(TableDriver, "_apply_and_verify", done)
     params = {"strategy": "static", "config": {"nodes": ["kv@a"]}, "driver": driver, "driver_config": config}
     performs = driver_for(topology_of(params)).perform
     first, second = (Action(PRUNE, name, "not_desired", "a") for name in "bc")

@@ -13,7 +13,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check imp
     check_json,
     check_lines,
     exit_code_of,
-    line_of,
+    format_check_line,
 )
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.findings import omitted_findings
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
@@ -48,15 +48,17 @@ def test_failure_from_fail_on_keeps_the_exit_code_of_its_verdict() -> None:
         "split", failed=True, msg="topology 'chat': fail_on: the verdict is split", failed_on=["split"]
     )
     assert exit_code_of(split) == 2
-    assert line_of(split).startswith("chat: split: ")
-    assert "run failed" not in line_of(split).lower()
+    assert format_check_line(split).startswith("chat: split: ")
+    assert "run failed" not in format_check_line(split).lower()
 
 
 def test_check_line_is_printable_and_bounded() -> None:
-    assert line_of(with_verdict("whole")) == "chat: whole: 3 members in one island, each linked with all others."
+    assert (
+        format_check_line(with_verdict("whole")) == "chat: whole: 3 members in one island, each linked with all others."
+    )
     hostile = with_verdict("discovery_failed", status="failed", failed=True, msg="a\nb\x1b[2J" + "x" * 2000)
-    assert line_of(hostile).isprintable()
-    assert len(line_of(hostile)) < 600
+    assert format_check_line(hostile).isprintable()
+    assert len(format_check_line(hostile)) < 600
 
 
 @pytest.mark.parametrize(
@@ -70,8 +72,8 @@ def test_check_line_is_printable_and_bounded() -> None:
 )
 def test_line_names_the_nodes_at_fault(given, expected) -> None:
     found = with_verdict("not_whole", **given)
-    assert line_of(found).endswith(expected)
-    assert not list(omitted_findings(found, line_of(found)))
+    assert format_check_line(found).endswith(expected)
+    assert not list(omitted_findings(found, format_check_line(found)))
 
 
 def test_findings_omitted_from_the_line_become_warnings() -> None:
@@ -83,8 +85,8 @@ def test_findings_omitted_from_the_line_become_warnings() -> None:
         refused=[{**refusal, "node": "old"}],
         refusal_causes=[{**refusal, "nodes": ["old"], "detail": "it is off"}],
     )
-    assert line_of(found).endswith(f"Unreachable: {NAMES[2]}.")
-    assert list(omitted_findings(found, line_of(found))) == [
+    assert format_check_line(found).endswith(f"Unreachable: {NAMES[2]}.")
+    assert list(omitted_findings(found, format_check_line(found))) == [
         "topology 'chat': refused to prune old: prune_off: it is off",
         f"topology 'chat': no answer from {NAMES[2]}: {cause}",
     ]

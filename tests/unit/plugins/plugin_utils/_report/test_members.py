@@ -8,8 +8,8 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Operation
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.operations import verb_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import line_of
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import details, table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.check import format_check_line
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import member, table_result
@@ -72,7 +72,7 @@ def test_large_fleet_lists_only_clusters_that_are_not_whole_unless_limited() -> 
 
 def test_check_line_has_the_quorum_and_the_display_name() -> None:
     found = parse_result("kv", table_result([*HEALTHY[:2], member(3, "dead", name="10.0.0.3")]))
-    assert line_of(found) == (
+    assert format_check_line(found) == (
         "kv: not whole: 2 of 3 voters running, leader kv1, quorum 2: no further failure is tolerated. "
         "Unreachable: kv3 (connection refused)."
     )
@@ -89,7 +89,7 @@ def test_check_line_has_the_quorum_and_the_display_name() -> None:
     ],
 )
 def test_changes_are_named_by_their_operation(steps, expected) -> None:
-    assert details(converged([*HEALTHY, member(4)], steps)) == expected
+    assert detail_lines(converged([*HEALTHY, member(4)], steps)) == expected
 
 
 @pytest.mark.parametrize(
@@ -98,7 +98,7 @@ def test_changes_are_named_by_their_operation(steps, expected) -> None:
 )
 def test_a_change_is_never_both_done_and_refused(reason, expected) -> None:
     refused = [{"node": "kv4", "action": "connect", "operation": "add_learner", "reason": reason}]
-    done, rest = details(converged(HEALTHY, [("add_learner", "pending")], refused=refused))
+    done, rest = detail_lines(converged(HEALTHY, [("add_learner", "pending")], refused=refused))
     assert done == "kv: added learner kv4"
     assert rest.startswith(expected)
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import VERDICTS
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.files import ReportFile
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics, without_timestamps
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics, without_timestamps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import TIME, names, result
@@ -21,7 +21,7 @@ NAMES = names(5)
 
 
 def samples(*readings):
-    lines = (line for line in metrics(readings).splitlines() if not line.startswith("#"))
+    lines = (line for line in format_metrics(readings).splitlines() if not line.startswith("#"))
     return {key.removeprefix("selfheal_cluster_"): value for key, value in (line.rsplit(" ", 1) for line in lines)}
 
 
@@ -57,8 +57,8 @@ def test_metrics_from_the_state_directory() -> None:
     assert found['changed_timestamp_seconds{topology="chat"}'] == "1795356000"
     paused = parse_result("chat", result([NAMES], memory={**memory, "paused": "nothing is changed"}))
     assert samples(paused)['paused{topology="chat"}'] == "1"
-    assert "absent_seconds{" in metrics([paused])
-    assert "absent_seconds{" not in without_timestamps(metrics([paused]))
+    assert "absent_seconds{" in format_metrics([paused])
+    assert "absent_seconds{" not in without_timestamps(format_metrics([paused]))
 
 
 def test_metrics_count_connected_and_pruned_nodes() -> None:
@@ -98,19 +98,19 @@ def test_failed_discovery_has_no_cluster_metrics() -> None:
 
 def test_labels_are_escaped_and_each_metric_is_one_family() -> None:
     readings = [parse_result(name, result([NAMES])) for name in ('a"b\\c\nd', "plain")]
-    text = metrics(readings)
+    text = format_metrics(readings)
     assert 'topology="a\\"b\\\\c\\nd"' in text
     families = re.findall(r"^# TYPE (\S+) ", text, re.MULTILINE)
     assert families
     assert len(families) == len(set(families))
-    assert metrics([]) == ""
+    assert format_metrics([]) == ""
 
 
 def test_file_is_changed_only_if_more_than_timestamps_differ(tmp_path: Path) -> None:
     path = tmp_path / "selfheal.prom"
 
     def write(islands, time=TIME, mode=0o644, check_mode=False):
-        text = metrics([parse_result("chat", result(islands, time=time))])
+        text = format_metrics([parse_result("chat", result(islands, time=time))])
         return ReportFile(path, text, mode, without_timestamps).write(check_mode)
 
     assert write([NAMES], check_mode=True)[0]

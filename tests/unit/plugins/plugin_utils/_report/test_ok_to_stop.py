@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import metrics
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.section import section
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import details, table
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.metrics import format_metrics
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.section import build_section
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.table import detail_lines, table
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
 
 from tests.harness.report.results import member, result, table_result
@@ -27,17 +27,17 @@ def test_member_list_has_a_column_and_the_maintenance_a_line() -> None:
 def test_whole_mesh_names_the_nodes_that_may_not_stop() -> None:
     blocked = {"ok": False, "reasons": [{"reason": "min_nodes"}]}
     chat = parse_result("chat", result([["a", "b"]], ok_to_stop={"a": blocked, "b": blocked}))
-    assert details(chat) == ["chat: may not stop: a, b (min_nodes)"]
+    assert detail_lines(chat) == ["chat: may not stop: a, b (min_nodes)"]
 
 
 def test_metrics_have_a_sample_for_each_member() -> None:
-    lines = metrics([KV]).splitlines()
+    lines = format_metrics([KV]).splitlines()
     assert [line[-1] for line in lines if line.startswith("selfheal_cluster_ok_to_stop{")] == ["0", "0", "1"]
     assert 'selfheal_cluster_maintenance{topology="kv",node="kv3"} 1' in lines
 
 
 def test_page_gives_the_reason_for_each_member() -> None:
-    parts = {part.title: part.rows for part in section(KV, "kv", "").parts}
+    parts = {part.title: part.rows for part in build_section(KV, "kv", "").parts}
     assert [(row.node, row.why) for row in parts["May not stop"]] == [
         (name, "kv3 is in maintenance") for name in ("kv1", "kv2")
     ]

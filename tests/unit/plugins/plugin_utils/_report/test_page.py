@@ -16,7 +16,7 @@ from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.markup im
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.page import render_page, without_timestamps
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.style import STYLE, STYLE_HASH
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.topology_result import parse_result
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import summary_of
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._report.words import summarize_cluster
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -183,7 +183,7 @@ def test_page_shows_node_problems_planned_actions_and_refusals() -> None:
 def test_summary_groups_unreachable_nodes_by_cause() -> None:
     def sentence(unreachable):
         given = result([], desired=names(4), unreachable=unreachable, verdict="no_node_answers", converged=False)
-        return summary_of(parse_result("app", given))
+        return summarize_cluster(parse_result("app", given))
 
     refused = {name: f"no epmd on {name.partition('@')[2]}:4369: Connection refused" for name in names(4)}
     prefix, no_epmd = "No node answers (4 desired). Unreachable:", "(no epmd on …:4369: Connection refused)"

@@ -48,7 +48,7 @@ def test_status_follows_the_verdict_or_the_failure(given, expected) -> None:
 def test_late_failure_keeps_the_verdict_and_raises_the_severity() -> None:
     found = status(result([NAMES]), "a task file failed")
     assert (found.label, found.level, found.rank) == ("whole", words.BAD, words.RUN_FAILED.rank)
-    assert "a task file failed" in words.summary_of(parse_result("app", result([NAMES]), "a task file failed"))
+    assert "a task file failed" in words.summarize_cluster(parse_result("app", result([NAMES]), "a task file failed"))
 
 
 def test_failed_discovery_reports_no_undesired_members_or_missing_links() -> None:
@@ -99,7 +99,7 @@ KEYS = st.sampled_from([*result([[]]), "unreachable", "failed", "msg", "events",
 def test_any_malformed_result_has_a_status_and_a_summary(given) -> None:
     read = parse_result("app", given)
     assert isinstance(words.status_of(read), words.Status)
-    assert words.summary_of(read)
+    assert words.summarize_cluster(read)
 
 
 def test_names_are_sorted_in_natural_order() -> None:
