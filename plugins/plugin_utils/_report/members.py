@@ -10,13 +10,33 @@ from typing import NamedTuple
 
 from ...module_utils._model.member_table import RUNS, SILENT, UNSTARTED
 from ...module_utils._model.reasons import Role
+from ...module_utils._model.shards import slots_text
 from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
+from .slot_bar import shard_letter
 from .topology_result import Member, MemberList, TopologyResult
 from .words import BAD, GOOD, NOTICE, WARN, count
 
 NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
-_HEADINGS = (NAME, ID, ROLE, STATE, "Version", ENDPOINT, "DB size", TERM, INDEX, "Lag", "Holds", "May stop", NOTE)
+_HEADINGS = (
+    NAME,
+    ID,
+    "Shard",
+    ROLE,
+    "Slots",
+    STATE,
+    "Version",
+    ENDPOINT,
+    "DB size",
+    TERM,
+    INDEX,
+    "Lag",
+    "Holds",
+    "May stop",
+    NOTE,
+)
+_SHORT_ID = 8
+"""The number of digits shown of a Redis node ID, which has 40."""
 
 
 class MemberRow(NamedTuple):
@@ -28,7 +48,7 @@ class MemberRow(NamedTuple):
 
 def member_rows(result: TopologyResult, table: MemberList) -> list[MemberRow]:
     """Return a row for each member, and then for each desired node that is not a member."""
-    rows = [_member_row(member, result) for member in table.members]
+    rows = [_member_row(member, result, table) for member in table.members]
     for name in result.outsiders:
         note = "unreachable" if name in result.unreachable else ""
         rows.append(MemberRow(_known_cells({NAME: name, STATE: "not a member", NOTE: note}), WARN))
@@ -44,18 +64,24 @@ def _state_label(member: Member, result: TopologyResult) -> tuple[str, str]:
     """Return the label for the member's state, and its severity level."""
     is_cut_off = member.state == SILENT and member.name in result.views
     state = "cut off" if is_cut_off else STATE_WORDS.get(member.state, member.state)
-    if member.state == RUNS and member.votes:
+    if member.state == RUNS and (member.votes or member.role == Role.REPLICA):
         return state, GOOD
     return state, NOTICE if member.state in (RUNS, UNSTARTED) else BAD
 
 
-def _member_row(member: Member, result: TopologyResult) -> MemberRow:
+def _member_row(member: Member, result: TopologyResult, table: MemberList) -> MemberRow:
     state, level = _state_label(member, result)
+    number = table.shard_of(member)
+    shard = None if number is None else table.shards[number]
+    if shard and member.state == RUNS and member.name not in (shard.primary, *shard.synced_replicas):
+        state, level = "not in sync", NOTICE
     stop = result.ok_to_stop.get(member.name)
     values = (
         member.display_name,
-        member.id if member.id != member.name else "",
+        member.id[: _SHORT_ID if table.is_sharded else None] if member.id != member.name else "",
+        None if number is None else shard_letter(number),
         member.role if member.role != Role.MEMBER else "",
+        slots_text(shard.slots).partition(" ")[2] if shard and shard.primary == member.name else "",
         state,
         member.version,
         member.endpoint,

@@ -11,6 +11,8 @@ from time import strptime
 from typing import NamedTuple
 
 from ...module_utils._model.reasons import VERDICTS
+from ...module_utils._model.shards import slot_count
+from .slot_bar import unserved_slots
 from .topology_result import ActionRow, TopologyResult, latest_results_by_name
 
 _PREFIX = "selfheal_cluster_"
@@ -34,6 +36,9 @@ _HELP = {
     "actual_nodes": "Members that responded or are listed by a member that responded.",
     "islands": "Parts of the cluster that are not linked with each other; more than 1 is a split.",
     "tolerated_failures": "Voters that can still fail before quorum is lost. Negative if quorum is lost.",
+    "unserved_slots": "Hash slots that have no running primary.",
+    "shard_slots": "Hash slots that a primary owns.",
+    "shard_replicas": "Replicas of a primary that run and are in sync.",
     "missing_links": "Links between desired nodes that at least one responding end does not list.",
     "unreachable_nodes": "Nodes that did not respond.",
     "planned_nodes": "Nodes that a converge run would connect or prune.",
@@ -95,6 +100,11 @@ def _topology_samples(result: TopologyResult) -> Iterator[_Sample]:
         yield sample("islands", len(result.islands))
         if result.table:
             yield sample("tolerated_failures", result.table.tolerance)
+        if result.table and result.table.is_sharded:
+            yield sample("unserved_slots", slot_count(unserved_slots(result.table)))
+            for shard in result.table.shards:
+                yield sample("shard_slots", slot_count(shard.slots), ("primary", shard.primary))
+                yield sample("shard_replicas", len(shard.synced_replicas), ("primary", shard.primary))
         yield sample("unreachable_nodes", len(result.unreachable))
         for action in ("connect", "prune"):
             if result.plan is not None:

@@ -20,9 +20,11 @@ from .markup import format_time, truncate
 from .matrix import draw_matrix
 from .members import MemberRow, member_rows, used_headings
 from .node_list import NodeGroup, node_groups
+from .slot_bar import shard_letter, slot_runs
 from .topology_result import ActionRow, EventRow, MemberList, TopologyResult
 from .words import Status, count, describe_quorum, describe_reason, past_tense_verb, status_of, summarize_cluster
 
+_COLOURS = 6
 _MAX_ROWS = 100
 _MAX_EVENTS = 50
 _MAX_REASON_LENGTH = 1000
@@ -47,6 +49,16 @@ class MeshDrawing(NamedTuple):
     groups: list[NodeGroup]
 
 
+class SlotSegment(NamedTuple):
+    """One part of the bar of slots. ``colour`` is a CSS class, and ``title`` names the slots and their owner."""
+
+    first: int
+    size: int
+    colour: str
+    letter: str
+    title: str
+
+
 class MemberTableView(NamedTuple):
     """A member table. ``votes`` is True for each running voter, and then False for each other voter."""
 
@@ -55,6 +67,7 @@ class MemberTableView(NamedTuple):
     votes: list[bool]
     quorum: int
     outlook: Status
+    slots: list[SlotSegment]
 
 
 class ListRow(NamedTuple):
@@ -156,7 +169,17 @@ def _build_member_table(result: TopologyResult, table: MemberList) -> MemberTabl
     votes = [number < table.running for number in range(len(table.voters))]
     quorum = describe_quorum(result, table)
     outlook = quorum._replace(label=quorum.label.rpartition(": ")[2])
-    return MemberTableView(used_headings(rows), rows, votes, table.quorum, outlook)
+    return MemberTableView(used_headings(rows), rows, votes, table.quorum, outlook, list(_slot_segments(result, table)))
+
+
+def _slot_segments(result: TopologyResult, table: MemberList) -> Iterator[SlotSegment]:
+    for first, size, shard in slot_runs(table) if table.shards else ():
+        slots = f"slots {first}-{first + size - 1}"
+        if shard is None:
+            yield SlotSegment(first, size, "unserved", "!", f"{slots}: not served")
+        else:
+            owner = result.display_name(table.shards[shard].primary)
+            yield SlotSegment(first, size, f"i{shard % _COLOURS}", shard_letter(shard), f"{slots}: {owner}")
 
 
 def _titled_lists(result: TopologyResult, command: str) -> Iterator[TitledList]:

@@ -102,6 +102,9 @@ figure { margin: 0; min-width: 0; }
 .vote.cast { border: 2px solid var(--own); background: var(--own); }
 .needed { position: relative; margin: -4px 1px -22px; border-left: 2px solid var(--text); }
 .needed span { position: absolute; right: 7px; bottom: -2px; font-size: .8125rem; white-space: nowrap; }
+.slots { display: block; width: 100%; height: 26px; margin: 0 0 12px; border-radius: 5px; }
+.slots rect { fill: var(--c); } .slots .unserved rect { fill: var(--bad); stroke: var(--bad); stroke-width: 2px; }
+.slots text { fill: var(--number); font-size: .8125rem; font-weight: 600; text-anchor: middle; }
 .scroll { overflow-x: auto; }
 .members { width: 100%; border-collapse: collapse; font-size: .875rem; font-variant-numeric: tabular-nums;
   overflow-wrap: normal; }

@@ -14,6 +14,7 @@ from ...module_utils._model.member_table import RUNS
 from ...module_utils._model.reasons import Operation, Reason, Verdict
 from . import findings, members
 from .markup import format_time, truncate
+from .slot_bar import text_bar
 from .topology_result import ActionRow, MemberList, TopologyResult, latest_results_by_name
 from .words import GOOD, describe_quorum, past_tense_verb, status_of
 
@@ -80,6 +81,8 @@ def _member_list_lines(result: TopologyResult, listed: MemberList, width: int) -
             break
     yield TableLine(printable(f"{result.topology}: {listed.system} members"))
     yield from map(TableLine, (f"  {text}" for text in texts), (GOOD, *(row.level for row in rows)))
+    if listed.shards:
+        yield TableLine(f"  slots [{text_bar(listed)}]")
     quorum = describe_quorum(result, listed)
     yield from (TableLine(line, quorum.level) for line in _wrap_text(printable(quorum.label), width))
     yield TableLine("")
@@ -165,7 +168,8 @@ def _group_by_verb(rows: Iterable[ActionRow], would: bool) -> dict[str, list[Act
 def _topology_cells(result: TopologyResult, would: bool) -> tuple[str, ...]:
     nodes = node_counts(result)
     if nodes and result.table:
-        nodes = sum(one.state == RUNS and one.name in result.desired for one in result.table.voters), nodes[1]
+        counted = result.table.members if result.table.is_sharded else result.table.voters
+        nodes = sum(one.state == RUNS and one.name in result.desired for one in counted), nodes[1]
     known = result.was_read
     counts = (f"{verb} {len({row.node for row in rows})}" for verb, rows in _group_by_verb(result.done, would).items())
     return (

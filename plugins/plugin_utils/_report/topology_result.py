@@ -11,7 +11,8 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from ...module_utils._model.member_table import RUNS, UNSTARTED
-from ...module_utils._model.reasons import Operation
+from ...module_utils._model.reasons import Operation, Role
+from ...module_utils._model.shards import SLOT_COUNT, slot_set
 from ...module_utils._results.causes import abbreviate_names, natural_sorted
 from ...module_utils._results.operations import Verb, verb_of
 
@@ -85,6 +86,16 @@ class StopAnswer(NamedTuple):
 
 
 @dataclass(frozen=True)
+class Shard:
+    """One entry of ``table.shards`` in a result. ``slots`` is a set of slots, with one bit for each."""
+
+    primary: str
+    replicas: tuple[str, ...]
+    synced_replicas: tuple[str, ...]
+    slots: int
+
+
+@dataclass(frozen=True)
 class MemberList:
     """The ``table`` of a result. ``tolerance`` is how many more voters can fail, and is negative without quorum."""
 
@@ -93,6 +104,15 @@ class MemberList:
     quorum: int
     tolerance: int
     members: tuple[Member, ...]
+    shards: tuple[Shard, ...] = ()
+
+    @property
+    def is_sharded(self) -> bool:
+        return any(member.role in (Role.PRIMARY, Role.REPLICA) for member in self.members)
+
+    def shard_of(self, member: Member) -> int | None:
+        """Return the position of a member's shard, or None if it is in no shard that has slots."""
+        return next((n for n, one in enumerate(self.shards) if member.name in (one.primary, *one.replicas)), None)
 
     @property
     def voters(self) -> list[Member]:
@@ -369,7 +389,19 @@ def _parse_member_list(raw: Mapping[str, Any]) -> MemberList | None:
     members = [_parse_member(_as_dict(member)) for member in _as_list(raw.get("members"))]
     place = {name: number for number, name in enumerate(natural_sorted(member.display_name for member in members))}
     members.sort(key=lambda member: place[member.display_name])
-    return MemberList(_as_string(raw.get("system")), _as_string(raw.get("leader")), quorum, tolerance, tuple(members))
+    shards = tuple(_parse_shard(_as_dict(shard)) for shard in _as_list(raw.get("shards")))
+    # Each primary is followed by its replicas.
+    order = {name: (n, name != one.primary) for n, one in enumerate(shards) for name in (one.primary, *one.replicas)}
+    members.sort(key=lambda member: order.get(member.name, (len(shards), False)))
+    system, leader = _as_string(raw.get("system")), _as_string(raw.get("leader"))
+    return MemberList(system, leader, quorum, tolerance, tuple(members), shards)
+
+
+def _parse_shard(raw: Mapping[str, Any]) -> Shard:
+    bounds = [[_as_int_or_none(bound) or 0 for bound in _as_list(pair)] for pair in _as_list(raw.get("slots"))]
+    ranges = [(pair[0], pair[1]) for pair in bounds if len(pair) == 2 and 0 <= pair[0] <= pair[1] < SLOT_COUNT]
+    replicas, synced = (tuple(map(_as_string, _as_list(raw.get(key)))) for key in ("replicas", "synced_replicas"))
+    return Shard(_as_string(raw.get("primary")), replicas, synced, slot_set(ranges))
 
 
 def _parse_member(raw: Mapping[str, Any]) -> Member:

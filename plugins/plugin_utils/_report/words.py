@@ -11,6 +11,7 @@ from typing import NamedTuple
 from ...module_utils._model.member_table import RUNS, UNSTARTED
 from ...module_utils._model.reasons import STATE_UNKNOWN, Operation, Reason, Role, Verdict
 from ...module_utils._results.causes import group_by_cause
+from .slot_bar import coverage, unserved_slots
 from .topology_result import UNDER_WAY, ActionRow, MemberList, TopologyResult
 
 BAD, WARN, NOTICE, GOOD = "bad", "warn", "notice", "good"
@@ -74,12 +75,18 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
 
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
-    has_leader = all(member.role != Role.MEMBER for member in table.members)
+    has_leader = not table.is_sharded and all(member.role != Role.MEMBER for member in table.members)
     running = f"{table.running} of {count(table.voters, 'voter' if has_leader else 'member')} running"
-    if table.tolerance < 0:
+    if table.is_sharded:
+        running = f"{coverage(table)}, {table.running} of {len(table.voters)} primaries running"
+    if table.is_sharded and not table.shards:
+        level, outlook = BAD, "there is no cluster yet"
+    elif table.tolerance < 0:
         level, outlook = BAD, "the quorum is lost"
     elif has_leader and not table.leader:
         level, outlook = BAD, "there is no leader"
+    elif table.is_sharded and unserved_slots(table):
+        level, outlook = BAD, "some slots are not served"
     elif table.tolerance == 0:
         level, outlook = WARN, "no further failure is tolerated"
     else:

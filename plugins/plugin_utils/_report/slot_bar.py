@@ -1,0 +1,60 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Divides the hash slots of a sharded cluster into runs by owner, for the bars in the terminal and on the page."""
+
+from __future__ import annotations
+
+from string import ascii_lowercase, ascii_uppercase
+from typing import NamedTuple
+
+from ...module_utils._model.member_table import RUNS
+from ...module_utils._model.shards import ALL_SLOTS, SLOT_COUNT, slot_count, slot_ranges
+from .topology_result import MemberList
+
+_LETTERS = ascii_uppercase + ascii_lowercase
+_UNSERVED = "!"
+
+
+class SlotRun(NamedTuple):
+    """Consecutive slots. ``shard`` is the position of their shard in the table, or None if nothing serves them."""
+
+    first: int
+    size: int
+    shard: int | None
+
+
+def unserved_slots(table: MemberList) -> int:
+    """Return the set of slots that have no running primary."""
+    running = {member.name for member in table.members if member.state == RUNS}
+    unserved = ALL_SLOTS
+    for shard in table.shards:
+        unserved &= ~shard.slots if shard.primary in running else ALL_SLOTS
+    return unserved
+
+
+def slot_runs(table: MemberList) -> list[SlotRun]:
+    unserved = unserved_slots(table)
+    sets = [(unserved, None), *((shard.slots & ~unserved, number) for number, shard in enumerate(table.shards))]
+    runs = [SlotRun(first, last - first + 1, shard) for slots, shard in sets for first, last in slot_ranges(slots)]
+    return sorted(runs, key=lambda run: run.first)
+
+
+def shard_letter(number: int) -> str:
+    return _LETTERS[number % len(_LETTERS)]
+
+
+def text_bar(table: MemberList, width: int = 64) -> str:
+    """Draw the slots as the letters of their shards. A single unserved slot is enough to mark its part of the bar."""
+    unserved, size = unserved_slots(table), SLOT_COUNT // width
+
+    def letter(part: int) -> str:
+        if unserved & part:
+            return _UNSERVED
+        return shard_letter(max(range(len(table.shards)), key=lambda one: slot_count(table.shards[one].slots & part)))
+
+    return "".join(letter((1 << size) - 1 << first) for first in range(0, SLOT_COUNT, size))
+
+
+def coverage(table: MemberList) -> str:
+    return f"{SLOT_COUNT - slot_count(unserved_slots(table))} of {SLOT_COUNT} slots served"
