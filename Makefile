@@ -9,7 +9,7 @@
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
 PARALLEL = --numprocesses $$((3 * $$(nproc))) --dist loadfile --no-loadscope-reorder
 # The slowest files start first, so that all workers finish at about the same time.
-RABBITMQ = tests/system/test_rabbitmq.py tests/system/test_rabbitmq_doubt.py
+RABBITMQ = tests/system/test_rabbitmq.py tests/system/test_rabbitmq_doubt.py tests/system/test_rabbitmq_deployments.py
 SLOWEST = $(RABBITMQ) tests/faults/test_members.py tests/system/test_schedule_awx.py tests/system/test_role_tasks.py
 SYSTEM = $(SLOWEST) $(filter-out $(SLOWEST),$(wildcard tests/faults/test_*.py tests/system/test_*.py tests/system/[a-z]*/))
 MAIN = not long and not extended and not booted

@@ -1,8 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Members of a table that the cluster itself keeps, which their links say nothing of: RabbitMQ's, for which a member
-that is cut off is a partition (H1), and ejabberd's."""
+"""Faults in clusters whose membership is a member table and not links: RabbitMQ and ejabberd.
+
+Disconnecting such a member causes a partition and removes nothing.
+"""
 
 from __future__ import annotations
 
@@ -25,49 +27,51 @@ def two() -> Iterator[list[Rabbit]]:
         yield nodes
 
 
-def scene(rows: list[Row], nodes: list[Rabbit]) -> FaultSetup:
+def setup_for(rows: list[Row], nodes: list[Rabbit]) -> FaultSetup:
     found = FaultSetup(list(nodes), options(nodes, "static"), rows, "RabbitMQ")
     found.topology["config"] = {"nodes": [node.name for node in nodes]}
     return found
 
 
-def was_left_alone(told: FaultSetup, nodes: list[Rabbit], reason: str = "other_membership") -> None:
-    assert {refused["reason"] for refused in told.results[-1]["refused"]} == {reason}
-    assert not any(result["changed"] or result["converged"] for result in told.results)
+def assert_unchanged(setup: FaultSetup, nodes: list[Rabbit], reason: str = "other_membership") -> None:
+    assert {refused["reason"] for refused in setup.results[-1]["refused"]} == {reason}
+    assert not any(result["changed"] or result["converged"] for result in setup.results)
     assert [node.partitions() for node in nodes] == [frozenset(), frozenset()]
 
 
 @pytest.mark.parametrize(
     ("name", "policy"), [("a member off the list", {}), ("a member off the list, to be fenced", {"fence": True})]
 )
-def test_a_member_off_the_list(rows: list[Row], two: list[Rabbit], name: str, policy: dict[str, bool]) -> None:
-    told = scene(rows, two)
-    with told.fault(name, policy={**told.topology["policy"], **policy}):
-        told.topology["config"] = {"nodes": [two[0].name]}
-    was_left_alone(told, two)
+def test_unlisted_rabbitmq_member_is_not_disconnected(
+    rows: list[Row], two: list[Rabbit], name: str, policy: dict[str, bool]
+) -> None:
+    setup = setup_for(rows, two)
+    with setup.fault(name, policy={**setup.topology["policy"], **policy}):
+        setup.topology["config"] = {"nodes": [two[0].name]}
+    assert_unchanged(setup, two)
 
 
-def test_a_member_that_is_busy(rows: list[Row], two: list[Rabbit]) -> None:
-    """Its ``global`` does not answer, in a mesh where no link is added alone."""
+def test_busy_rabbitmq_member_is_not_made_to_rejoin(rows: list[Row], two: list[Rabbit]) -> None:
+    """The member's ``global`` process is suspended, and ``prevent_overlapping_partitions`` is on."""
     (address,) = loopback_addresses(1)
     sleeper = two[1]
     prevents = "application:set_env(kernel, prevent_overlapping_partitions, {})"
     with beam(f"app@{address}", address, port=two[0].port) as plain:
         join([*two, plain])
-        told = scene(rows, two)
-        told.topology["config"]["nodes"].append(plain.name)
-        with told.fault("a member whose global does not answer", rounds=1):
+        setup = setup_for(rows, two)
+        setup.topology["config"]["nodes"].append(plain.name)
+        with setup.fault("a member whose global does not answer", rounds=1):
             sleeper.eval(prevents.format("true"))
             sleeper.eval("sys:suspend(global_name_server)")
             assert "timeout" in sleeper.eval("catch gen_server:call(global_name_server, get_synced, 500)")
         sleeper.eval("sys:resume(global_name_server)")
         sleeper.eval(prevents.format("false"))
-        was_left_alone(told, two, "unsteady")
+        assert_unchanged(setup, two, "unsteady")
 
 
 @pytest.fixture(scope="module")
-def apart() -> Iterator[list[Ejabberd]]:
-    """Three ejabberd after one lost connection: each is linked to all, and each is alone with its database."""
+def partitioned_nodes() -> Iterator[list[Ejabberd]]:
+    """Three ejabberd nodes after a lost connection: fully linked again, but each with a partitioned database."""
     with ejabberds(3) as nodes:
         for node in nodes[1:]:
             node.join(nodes[0])
@@ -75,35 +79,39 @@ def apart() -> Iterator[list[Ejabberd]]:
         yield nodes
 
 
-def runs(rows: list[Row], apart: list[Ejabberd], name: str, reason: str, driver: str) -> dict[str, Any]:
-    """The last of the three is not in the list. Nothing may come of it."""
-    assert all(node.running() == {node.name} for node in apart)
-    *staying, stray = apart
-    beams = [node.beam for node in apart]
-    scene = FaultSetup(beams, options(beams, "static"), rows, "members")
-    scene.topology["config"] = {"nodes": [node.name for node in staying]}
-    scene.topology["driver"] = driver
-    scene.topology["policy"] |= {"scope": [f"{BASENAME}@*"]}
-    with scene.fault(name, rounds=1):
+def assert_refused(
+    rows: list[Row], partitioned_nodes: list[Ejabberd], name: str, reason: str, driver: str
+) -> dict[str, Any]:
+    """Run with the third node unlisted, and check that its removal is refused and nothing changes."""
+    assert all(node.running() == {node.name} for node in partitioned_nodes)
+    *staying, stray = partitioned_nodes
+    beams = [node.beam for node in partitioned_nodes]
+    setup = FaultSetup(beams, options(beams, "static"), rows, "members")
+    setup.topology["config"] = {"nodes": [node.name for node in staying]}
+    setup.topology["driver"] = driver
+    setup.topology["policy"] |= {"scope": [f"{BASENAME}@*"]}
+    with setup.fault(name, rounds=1):
         pass
-    (result,) = scene.results
+    (result,) = setup.results
     assert (result["pruned"], result["connected"]) == ([], [])
-    assert all(node.known() == {member.name for member in apart} for node in apart)
+    assert all(node.known() == {member.name for member in partitioned_nodes} for node in partitioned_nodes)
     assert reason in {refused["reason"] for refused in result["refused"] if refused["node"] == stray.name}
     return result
 
 
-def test_a_partitioned_ejabberd(rows: list[Row], apart: list[Ejabberd]) -> None:
-    """E2: the others call the one that should go dead, and it accepts no call from here."""
-    stray = apart[-1].beam
+def test_partitioned_ejabberd_member_is_not_removed(rows: list[Row], partitioned_nodes: list[Ejabberd]) -> None:
+    """The other members report the unlisted node as down, and it rejects the controller's cookie."""
+    stray = partitioned_nodes[-1].beam
     stray.eval("erlang:set_cookie(node(), another)")
     try:
-        result = runs(rows, apart, "a partitioned ejabberd", "partitioned", "ejabberd")
-        assert list(result["unreachable_nodes"]) == [apart[-1].name]
+        result = assert_refused(rows, partitioned_nodes, "a partitioned ejabberd", "partitioned", "ejabberd")
+        assert list(result["unreachable_nodes"]) == [partitioned_nodes[-1].name]
     finally:
         stray.eval(f"erlang:set_cookie(node(), '{COOKIE}')")
 
 
-def test_a_partitioned_ejabberd_as_a_mesh(rows: list[Row], apart: list[Ejabberd]) -> None:
-    """E2: all are linked, so that the driver alone sees one mesh and one that should go."""
-    runs(rows, apart, "a partitioned ejabberd (driver erlang)", "other_membership", "erlang")
+def test_erlang_driver_does_not_disconnect_a_partitioned_ejabberd_member(
+    rows: list[Row], partitioned_nodes: list[Ejabberd]
+) -> None:
+    """All nodes are linked, so the links alone show one mesh with an unlisted node."""
+    assert_refused(rows, partitioned_nodes, "a partitioned ejabberd (driver erlang)", "other_membership", "erlang")

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three members of RabbitMQ and somebody who publishes all the time, while the source or the members are broken.
+"""Faults of the source and of members, in a RabbitMQ cluster of three with a client that publishes all the time.
 
-In the table, ``links before`` are the members, and ``wrongly dropped`` are those of them that were forgotten and should
-not have been."""
+In the fault table, ``links before`` is the number of members, and ``wrongly dropped`` is how many were forgotten.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.harness.erlang.clusters import run_once
 from tests.harness.erlang.rabbitmq import Rabbit, cluster, rabbits
 from tests.harness.full_disk import disk_full_at_intent
 
-ANY = {
+PERMISSIVE = {
     "absent_for": 0,
     "confirmation_interval": 0.1,
     "max_prune": "100%",
@@ -32,7 +32,7 @@ ANY = {
     "silent_is_dead": True,
     "accept_loss": ["*"],
 }
-"""All that a policy can allow."""
+"""The most permissive policy."""
 
 
 class FaultSetup:
@@ -41,8 +41,8 @@ class FaultSetup:
         self._rows = rows
         self._memory = str(memory)
 
-    def tell(self, fault: str, wanted: Sequence[Rabbit], **options: Any) -> list[dict[str, Any]]:
-        """Some rounds while the fault is there, and a row of the table: no member, queue or message is lost."""
+    def run_during(self, fault: str, wanted: Sequence[Rabbit], **options: Any) -> list[dict[str, Any]]:
+        """Run several times during a fault, add a row to the table, and check that no member or message is lost."""
         publisher = Publisher(self.nodes[0].address, "orders")
         results = [self._run(wanted, **options) for _round in range(RUNS_PER_FAULT)]
         sent = publisher.stop()
@@ -63,14 +63,14 @@ class FaultSetup:
             "config": {"nodes": [{"name": node.name, "address": node.address} for node in wanted]},
             "driver": "rabbitmq",
             "driver_config": {"cookie": COOKIE, "port": self.nodes[0].port, "timeout": 2},
-            "policy": ANY,
+            "policy": PERMISSIVE,
             **options,
         }
         return run_once(topology_of(topology), memory=os.path.join(self._memory, topology["topology"]))
 
 
 @pytest.fixture(scope="module")
-def scene(rows: list[Row], tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultSetup]:
+def brokers(rows: list[Row], tmp_path_factory: pytest.TempPathFactory) -> Iterator[FaultSetup]:
     with rabbits(3) as nodes:
         cluster(nodes)
         with client(nodes[0].address) as shop:
@@ -78,29 +78,31 @@ def scene(rows: list[Row], tmp_path_factory: pytest.TempPathFactory) -> Iterator
         yield FaultSetup(nodes, rows, tmp_path_factory.mktemp("memory"))
 
 
-def test_a_source_that_fails(scene: FaultSetup) -> None:
+def test_failing_source_removes_no_member(brokers: FaultSetup) -> None:
     config = {"query": "mq.test", "node_basename": "app", "nameservers": ["127.0.0.1"], "port": 1, "timeout": 1}
-    scene.tell("the source of RabbitMQ's members fails", [], strategy="dns", config=config)
+    brokers.run_during("the source of RabbitMQ's members fails", [], strategy="dns", config=config)
 
 
-def test_an_empty_source(scene: FaultSetup) -> None:
-    scene.tell("an empty source of RabbitMQ's members", [])
+def test_empty_source_removes_no_member(brokers: FaultSetup) -> None:
+    brokers.run_during("an empty source of RabbitMQ's members", [])
 
 
-def test_a_source_that_lists_one_of_three(scene: FaultSetup) -> None:
-    scene.tell("1 of RabbitMQ's 3 members listed, any number may go", scene.nodes[:1])
+def test_source_that_lists_one_of_three_removes_no_member(brokers: FaultSetup) -> None:
+    brokers.run_during("1 of RabbitMQ's 3 members listed, any number may go", brokers.nodes[:1])
 
 
-def test_a_removal_whose_intent_cannot_be_stored(scene: FaultSetup) -> None:
+def test_removal_is_refused_if_its_intent_cannot_be_stored(brokers: FaultSetup) -> None:
     with disk_full_at_intent():
         # A state directory of its own, in which no other topology claims the member.
-        results = scene.tell("a member of RabbitMQ should go, and the disk is full", scene.nodes[:2], topology="full")
+        results = brokers.run_during(
+            "a member of RabbitMQ should go, and the disk is full", brokers.nodes[:2], topology="full"
+        )
     assert [refused["reason"] for refused in results[-1]["refused"]] == ["no_memory"]
 
 
-def test_a_frozen_member(scene: FaultSetup) -> None:
-    frozen = scene.nodes[2]
+def test_frozen_member_is_not_removed(brokers: FaultSetup) -> None:
+    frozen = brokers.nodes[2]
     frozen.freeze()
-    scene.tell("a member of RabbitMQ is frozen", scene.nodes)
-    scene.tell("a member of RabbitMQ is frozen and off the list", scene.nodes[:2])
+    brokers.run_during("a member of RabbitMQ is frozen", brokers.nodes)
+    brokers.run_during("a member of RabbitMQ is frozen and off the list", brokers.nodes[:2])
     frozen.thaw()

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients of RabbitMQ.
+"""AMQP clients for the RabbitMQ tests.
 
 with client("127.0.0.1") as shop:
     shop.declare("orders", "quorum")
     shop.publish("orders", b"1")          # returns once it is confirmed
-    shop.take("orders")                   # b"1", and None if there is nothing
+    shop.take("orders")                   # b"1", or None if the queue is empty
 """
 
 from __future__ import annotations
@@ -17,54 +17,55 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from pika import Connection, ConnectionParameters, frame
+from pika import BasicProperties, Connection, ConnectionParameters, frame
 from pika.spec import Basic
 from pika.spec import Connection as Connect
 
 from tests.harness.erlang.rabbitmq import AMQP
 from tests.harness.waiting import wait_until
 
-_CONFIRMED = 60
+_TIMEOUT = 60
+_PERSISTENT = 2
 
 
 class Client:
     def __init__(self, connection: Connection) -> None:
         self._channel = connection.channel()
         self._answered = threading.Event()
-        self._is_taken = False
+        self._is_acked = False
         self._channel.confirm_delivery(self._confirm)
 
     def declare(self, queue: str, kind: str = "classic") -> None:
-        self._channel.queue_declare(queue, durable=True, arguments={"x-queue-type": kind}, timeout=_CONFIRMED)
+        self._channel.queue_declare(queue, durable=True, arguments={"x-queue-type": kind}, timeout=_TIMEOUT)
 
     def send(self, queue: str, message: bytes) -> None:
-        """Publish, and wait for nothing."""
-        self._channel.basic_publish("", queue, message)
+        """Publish without waiting for the confirmation."""
+        self._channel.basic_publish("", queue, message, BasicProperties(delivery_mode=_PERSISTENT))
 
     def publish(self, queue: str, message: bytes) -> None:
         self._answered.clear()
         self.send(queue, message)
-        assert self._answered.wait(_CONFIRMED), "no confirmation"
-        assert self._is_taken, "RabbitMQ did not take it"
+        assert self._answered.wait(_TIMEOUT), "no confirmation"
+        assert self._is_acked, "RabbitMQ rejected the message"
 
     def take(self, queue: str) -> Any:
         return self._channel.basic_get(queue, auto_ack=True)[2]
 
     def _confirm(self, frame: Any) -> None:
-        self._is_taken = isinstance(frame.method, Basic.Ack)
+        self._is_acked = isinstance(frame.method, Basic.Ack)
         self._answered.set()
 
 
 @contextmanager
 def client(address: str) -> Iterator[Client]:
-    with Connection(ConnectionParameters(address, AMQP), timeout=_CONFIRMED) as connection:
+    with Connection(ConnectionParameters(address, AMQP), timeout=_TIMEOUT) as connection:
         yield Client(connection)
 
 
 @contextmanager
 def connecting(address: str) -> Iterator[None]:
-    """A client that has logged in and goes no further."""
-    with socket.create_connection((address, AMQP), timeout=_CONFIRMED) as raw:
+    """Hold a connection that has logged in but has not opened a virtual host."""
+    with socket.create_connection((address, AMQP), timeout=_TIMEOUT) as raw:
         raw.sendall(frame.ProtocolHeader().marshal())
         raw.recv(1 << 16)
         login = Connect.StartOk(client_properties={}, response=b"\0guest\0guest")
@@ -75,27 +76,25 @@ def connecting(address: str) -> Iterator[None]:
 
 
 class Publisher:
-    """Publishes numbers to a queue, one after the other, each once the one before is confirmed."""
+    """Publishes numbers to a queue in a thread, and waits for each confirmation."""
 
     def __init__(self, address: str, queue: str) -> None:
         self._address, self._queue = address, queue
         self._sent: list[bytes] = []
-        self._over = threading.Event()
+        self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._publish)
         self._thread.start()
-        wait_until(lambda: bool(self._sent), _CONFIRMED, "the first message to be confirmed")
+        wait_until(lambda: bool(self._sent), _TIMEOUT, "the first message to be confirmed")
 
     def stop(self) -> list[bytes]:
-        """
-        :returns: what was confirmed.
-        """
-        self._over.set()
-        self._thread.join(2 * _CONFIRMED)
+        """Stop publishing, and return the confirmed messages."""
+        self._stopped.set()
+        self._thread.join(2 * _TIMEOUT)
         return self._sent
 
     def _publish(self) -> None:
         with client(self._address) as shop:
-            while not self._over.is_set():
+            while not self._stopped.is_set():
                 message = str(len(self._sent)).encode()
                 shop.publish(self._queue, message)
                 self._sent.append(message)

@@ -61,6 +61,7 @@ SOFTWARE = {
                 "tests/system/test_rabbitmq.py",
                 "tests/system/test_rabbitmq_doubt.py",
                 "tests/system/test_rabbitmq_disks.py",
+                "tests/system/test_rabbitmq_deployments.py",
                 "tests/system/test_member_tables.py",
             ),
         ),

@@ -55,6 +55,7 @@ RUN_BY = {
 }
 """The test that runs each directory of docs/examples."""
 RUN_BY_PAGE = {
+    ("rabbitmq.rst", "text"): "test_rabbitmq_deployments.py::TestClusterWithQueues",
     ("quickstart.rst", "shell"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "text"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "yaml"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page about RabbitMQ, followed as its readers do."""
+"""Runs the example in the RabbitMQ guide."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.harness.erlang.rabbitmq import rabbits
 
 
 @pytest.mark.long
-def test_fresh_nodes_become_one_cluster_by_the_command_of_the_page(ansible: Ansible, tmp_path: Path) -> None:
+def test_fresh_nodes_become_one_cluster_with_the_command_in_the_guide(ansible: Ansible, tmp_path: Path) -> None:
     shown = yaml.safe_load(files(guide("rabbitmq"))["queue.cluster.yml"])
     (command,) = [shlex.split(block.text) for block in guide("rabbitmq") if block.language == "shell"]
     topology = shown["topologies"]["queue"]

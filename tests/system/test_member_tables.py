@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The driver erlang before members that keep a member table: real RabbitMQ, and real Mnesia on plain nodes.
+"""Tests that the erlang driver does not change the links of nodes with a member table: RabbitMQ, or a shared Mnesia.
 
-The tests that take ``strangers`` come first and leave the two as they were, each a cluster of its own. Those that take
-``two`` leave one cluster of two; the last one leaves it parted.
+The tests share two RabbitMQ nodes. Those with the fixture ``unclustered`` run first and leave them unclustered. Those
+with ``two`` leave them as one cluster, except the last, which leaves them partitioned.
 """
 
 from __future__ import annotations
@@ -29,27 +29,27 @@ pytestmark = pytest.mark.long
 
 
 @pytest.fixture(scope="module")
-def strangers() -> Iterator[list[Rabbit]]:
+def unclustered() -> Iterator[list[Rabbit]]:
     with rabbits(2) as nodes:
         yield nodes
 
 
 @pytest.fixture(scope="module")
-def two(strangers: list[Rabbit]) -> list[Rabbit]:
-    cluster(strangers)
-    return strangers
+def two(unclustered: list[Rabbit]) -> list[Rabbit]:
+    cluster(unclustered)
+    return unclustered
 
 
 def refused(result: dict[str, Any]) -> set[tuple[str, str, str]]:
     return {(line["action"], line["node"], line["reason"]) for line in result["refused"]}
 
 
-def stays_as_it_is(result: dict[str, Any]) -> bool:
+def is_unchanged_and_not_converged(result: dict[str, Any]) -> bool:
     return (result["changed"], result["converged"], result["connected"], result["pruned"]) == (False, False, [], [])
 
 
-def unharmed(nodes: Sequence[Rabbit]) -> bool:
-    """One cluster, of which nobody lost anybody at any time."""
+def is_unharmed(nodes: Sequence[Rabbit]) -> bool:
+    """Return True if the nodes are one cluster and none has ever lost a link."""
     everyone = {node.name for node in nodes}
     tables = all(node.members() == everyone and not node.partitions() for node in nodes)
     return tables and is_whole(nodes) and lost_links(nodes) == {}
@@ -60,31 +60,30 @@ def needs_partitions(node: Rabbit) -> None:
         pytest.skip("this RabbitMQ has no partitions")
 
 
-def test_two_that_were_never_clustered_are_not_connected(strangers: list[Rabbit]) -> None:
-    """H2"""
-    one, other = strangers
+def test_unclustered_rabbitmq_nodes_are_not_connected(unclustered: list[Rabbit]) -> None:
+    one, other = unclustered
     assert not one.peers()
     assert one.members() == {one.name}
-    result = heal(strangers)
-    assert stays_as_it_is(result)
+    result = heal(unclustered)
+    assert is_unchanged_and_not_converged(result)
     assert refused(result) == {("connect", other.name, "other_membership")}
     assert "RabbitMQ keeps its own member table" in result["reasons"][0]
     assert len(result["islands"]) == 2
     assert not one.peers()
 
-    looked = run_once(topology([node.name for node in strangers], one.port), inspects=True)
-    assert [line["action"] for line in looked["plan"]] == ["refuse"]
-    assert refused(looked) == refused(result)
+    inspected = run_once(topology([node.name for node in unclustered], one.port), inspects=True)
+    assert [line["action"] for line in inspected["plan"]] == ["refuse"]
+    assert refused(inspected) == refused(result)
 
 
-def test_a_plain_node_holds_two_of_them_in_one_mesh(strangers: list[Rabbit]) -> None:
-    """H2: the link that is missing inside is not made either, and one member with RabbitMQ speaks for all."""
-    one, other = strangers
+def test_mesh_of_plain_and_rabbitmq_nodes_is_not_changed(unclustered: list[Rabbit]) -> None:
+    """One node with RabbitMQ is enough to protect the whole mesh, including its missing links."""
+    one, other = unclustered
     (address,) = loopback_addresses(1)
     with beam(f"app@{address}", address, port=one.port, connect_all=False) as plain:
         plain.connect(one, other)
-        result = heal([*strangers, plain])
-        assert stays_as_it_is(result)
+        result = heal([*unclustered, plain])
+        assert is_unchanged_and_not_converged(result)
         assert {(action, reason) for action, _node, reason in refused(result)} == {("connect", "other_membership")}
         result = heal([plain, one])
         assert refused(result) == {("prune", other.name, "other_membership")}
@@ -92,36 +91,35 @@ def test_a_plain_node_holds_two_of_them_in_one_mesh(strangers: list[Rabbit]) -> 
         plain.eval("[erlang:disconnect_node(Node) || Node <- nodes()]")
 
 
-def test_mesh_only_has_links_alone_count(strangers: list[Rabbit]) -> None:
-    one, other = strangers
-    result = heal(strangers, **MESH_ONLY)
+def test_mesh_only_ignores_the_member_table(unclustered: list[Rabbit]) -> None:
+    one, other = unclustered
+    result = heal(unclustered, **MESH_ONLY)
     assert (result["changed"], result["converged"], result["reasons"]) == (True, True, [])
-    wait_whole(strangers)
+    wait_whole(unclustered)
     result = heal([one], **MESH_ONLY)
     assert (result["changed"], result["converged"], refused(result)) == (True, True, set())
     assert not one.peers()
 
 
 @pytest.mark.parametrize("options", [{}, FENCE], ids=["pruning", "with a fence"])
-def test_a_member_off_the_list_is_not_cut_off(two: list[Rabbit], options: dict[str, Any]) -> None:
-    """H1"""
+def test_unlisted_rabbitmq_member_is_not_disconnected(two: list[Rabbit], options: dict[str, Any]) -> None:
     one, other = two
     assert [line["node"] for line in heal([one], check=True, **MESH_ONLY)["pruned"]] == [other.name]
     for check in (True, False):
         result = heal([one], check=check, **options)
-        assert stays_as_it_is(result)
+        assert is_unchanged_and_not_converged(result)
         assert refused(result) == {("prune", other.name, "other_membership")}
         assert any("use driver rabbitmq to remove it" in warning for warning in result["warnings"])
     back = heal(two, **options)
-    assert stays_as_it_is(back)
+    assert is_unchanged_and_not_converged(back)
     assert refused(back) == set()
     assert len(back["islands"]) == 1
-    assert unharmed(two)
+    assert is_unharmed(two)
     assert other.eval("erlang:get_cookie()") == f"'{COOKIE}'"
 
 
-def test_one_whose_global_sleeps_does_not_leave_to_rejoin(two: list[Rabbit]) -> None:
-    """In a mesh where no link is added alone, as with a start script of RabbitMQ before OTP 25."""
+def test_member_with_suspended_global_is_not_made_to_rejoin(two: list[Rabbit]) -> None:
+    """``prevent_overlapping_partitions`` is on, as with a RabbitMQ start script from before OTP 25."""
     one, other = two
     (address,) = loopback_addresses(1)
     with beam(f"app@{address}", address, port=one.port) as plain:
@@ -134,17 +132,17 @@ def test_one_whose_global_sleeps_does_not_leave_to_rejoin(two: list[Rabbit]) -> 
         finally:
             other.eval("sys:resume(global_name_server)")
             other.eval(prevents.format("false"))
-        assert stays_as_it_is(result)
+        assert is_unchanged_and_not_converged(result)
         assert refused(result) == {("connect", other.name, "unsteady")}
         assert lost_links([*two, plain]) == {}
     wait_whole(two)
     for node in two:
         node.forget()
-    assert unharmed(two)
+    assert is_unharmed(two)
 
 
-def test_a_member_whose_app_is_stopped(two: list[Rabbit]) -> None:
-    """H1: after stop_app the node has no partitions to tell of, and is RabbitMQ's all the same."""
+def test_member_with_stopped_rabbitmq_is_not_disconnected(two: list[Rabbit]) -> None:
+    """After stop_app the node reports no partitions, but is still a RabbitMQ member."""
     one, other = two
     other.stop_app()
     try:
@@ -152,10 +150,10 @@ def test_a_member_whose_app_is_stopped(two: list[Rabbit]) -> None:
         assert refused(heal([other])) == {("prune", one.name, "other_membership")}
     finally:
         other.start_app()
-    assert unharmed(two)
+    assert is_unharmed(two)
 
 
-def test_what_does_not_say_in_time_whether_it_is_parted(two: list[Rabbit]) -> None:
+def test_unresponsive_node_monitor_is_reported(two: list[Rabbit]) -> None:
     one, _other = two
     needs_partitions(one)
     one.eval("sys:suspend(rabbit_node_monitor)")
@@ -168,12 +166,12 @@ def test_what_does_not_say_in_time_whether_it_is_parted(two: list[Rabbit]) -> No
     assert mentions(message, f"RabbitMQ on {one.name}", "did not report")
 
 
-def test_a_partition_that_there_is_is_told(two: list[Rabbit], ansible: Ansible) -> None:
-    """H1: the mesh is whole again at once, and RabbitMQ is not."""
+def test_rabbitmq_partition_is_reported(two: list[Rabbit], ansible: Ansible) -> None:
+    """Erlang reconnects at once, but RabbitMQ stays partitioned."""
     one, other = two
     needs_partitions(one)
 
-    def own_words() -> set[str]:
+    def expected_reports() -> set[str]:
         parted = (
             "RabbitMQ on {} reports that it is partitioned from {}: run rabbitmqctl stop_app and start_app on the side "
             "whose changes since the partition may be lost"
@@ -182,11 +180,11 @@ def test_a_partition_that_there_is_is_told(two: list[Rabbit], ansible: Ansible) 
 
     part(one, other)
     wait_whole(two)
-    before = own_words()
+    before = expected_reports()
     result = heal(two)
-    assert stays_as_it_is(result)
-    # The second one may have noticed meanwhile.
-    assert before <= set(result["reasons"][1:]) <= own_words()
+    assert is_unchanged_and_not_converged(result)
+    # The second node may have noticed the partition meanwhile.
+    assert before <= set(result["reasons"][1:]) <= expected_reports()
     assert any("RabbitMQ, partitioned from " in line for line in result["picture"])
 
     variables = {
@@ -199,13 +197,13 @@ def test_a_partition_that_there_is_is_told(two: list[Rabbit], ansible: Ansible) 
     status = {"ansible.builtin.include_role": {"name": "selfheal.cluster.converge", "tasks_from": "status"}}
     play = {"hosts": "localhost", "gather_facts": False, "vars": variables, "roles": roles, "tasks": [status]}
     run = ansible.playbook([play]).ok()
-    said = [line["result"]["msg"] for line in run.results if line["action"] == "ansible.builtin.debug"]
-    assert said[0] == "queue: connected 0, pruned 0; now 2 of 2 nodes in one mesh"
-    assert before <= set(said[-1])
+    messages = [line["result"]["msg"] for line in run.results if line["action"] == "ansible.builtin.debug"]
+    assert messages[0] == "queue: connected 0, pruned 0; now 2 of 2 nodes in one mesh"
+    assert before <= set(messages[-1])
 
 
 def start_mnesia(nodes: Sequence[Beam], directory: Path) -> None:
-    """On each with a schema of its own, which it alone is in, in memory."""
+    """Start Mnesia on each node with its own schema in memory."""
     for node in nodes:
         node.eval("application:load(mnesia)")
         node.eval(f'application:set_env(mnesia, dir, "{directory / node.name}")')
@@ -213,13 +211,13 @@ def start_mnesia(nodes: Sequence[Beam], directory: Path) -> None:
 
 
 def share(one: Beam, other: Beam) -> None:
-    """A table with a copy on both."""
+    """Create a Mnesia table with a copy on both nodes."""
     assert one.eval(f"mnesia:change_config(extra_db_nodes, ['{other.name}'])") == f"{{ok,['{other.name}']}}"
     created = one.eval(f"mnesia:create_table(kept, [{{ram_copies, ['{one.name}', '{other.name}']}}])")
     assert created == "{atomic,ok}"
 
 
-def test_nodes_with_a_mnesia_table_in_common_are_not_parted(tmp_path: Path) -> None:
+def test_nodes_that_share_a_mnesia_table_are_not_disconnected(tmp_path: Path) -> None:
     with beams(3) as nodes:
         one, other, third = nodes
         join(nodes)
@@ -227,10 +225,10 @@ def test_nodes_with_a_mnesia_table_in_common_are_not_parted(tmp_path: Path) -> N
         share(one, other)
         for wanted, stray in (([one, third], other), ([one, other], third)):
             result = heal(wanted)
-            assert stays_as_it_is(result)
+            assert is_unchanged_and_not_converged(result)
             assert refused(result) == {("prune", stray.name, "other_membership")}
             assert "Mnesia keeps its own member table" in result["reasons"][0]
-        # Stopped on one, it is still in the schema of the other.
+        # A node whose Mnesia is stopped is still in the other node's schema.
         other.eval("mnesia:stop()")
         assert refused(heal([one, third])) == {("prune", other.name, "other_membership")}
         assert lost_links(nodes) == {}
@@ -242,7 +240,7 @@ def test_nodes_with_a_mnesia_table_in_common_are_not_parted(tmp_path: Path) -> N
         assert lost_links(nodes) == {}
 
 
-def test_a_link_is_still_made_between_nodes_with_mnesia(tmp_path: Path) -> None:
+def test_missing_link_is_added_between_nodes_with_mnesia(tmp_path: Path) -> None:
     with beams(3) as nodes:
         one, other, third = nodes
         join([one, other])
@@ -255,8 +253,8 @@ def test_a_link_is_still_made_between_nodes_with_mnesia(tmp_path: Path) -> None:
         assert (heal(nodes)["changed"], heal(nodes, **MESH_ONLY)["converged"]) == (False, True)
 
 
-def test_mnesia_for_a_node_alone_changes_nothing(tmp_path: Path) -> None:
-    """And nothing is loaded to find that out."""
+def test_unshared_mnesia_does_not_block_a_prune(tmp_path: Path) -> None:
+    """The driver also loads no module to find that out."""
     with beams(3) as nodes:
         one, other, third = nodes
         join(nodes)

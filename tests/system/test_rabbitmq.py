@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Driver ``rabbitmq`` on real nodes: who joins, who leaves, and what they hold."""
+"""Tests of the rabbitmq driver on real nodes: joins, removals, and the data that they must not lose."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_every_function_that_a_script_calls_exists_or_is_guarded(rabbits: Rabbit
             ),
             ("revive,", "revived,", "rabbit_maintenance:revived/0"),  # in an rpc:call
             ("query_replication_state", "query_state", "osiris_writer:query_state/1"),  # in a try
-            ("rabbit_vhost:list_names", "Module:list_names", "a call with a computed name, which cannot be checked"),
+            ("amqqueue:get_name", "Module:get_name", "a call with a computed name, which cannot be checked"),
         ):
             assert node.missing_functions(scripts["FORGET"].replace(correct, wrong)) == {expected}
         for guard, expected in (("lists, absent, 0", set()), ("lists, sort, 1", {"lists:absent/0"})):
@@ -86,22 +86,22 @@ def test_three_fresh_nodes_become_one_cluster_and_a_dead_one_is_replaced(rabbits
         three[0].eval("rabbit_alarm:set_alarm({{resource_limit, disk, node()}, []})")
         result = heal(three, tmp_path)
         assert (result["changed"], result["verdict"]) == (False, "whole")
-        assert "too little disk" in " ".join(result["warnings"])
+        assert "alarm for disk" in " ".join(result["warnings"])
         three[0].eval("rabbit_alarm:clear_alarm({resource_limit, disk, node()})")
 
         *staying, dead = three
         with client(staying[0].address) as shop:
             shop.declare("orders", "quorum")
-        assert staying[0].copies("orders") == everyone
+        assert staying[0].replicas("orders") == everyone
         dead.kill()
         result = heal([*staying, newcomer], tmp_path, driver_config={"grow": True})
         assert [link["node"] for link in result["pruned"]] == [dead.name], result["warnings"]
         assert result["verdict"] == "whole", result["warnings"]
-        assert newcomer.members() == staying[0].copies("orders") == {node.name for node in (*staying, newcomer)}
+        assert newcomer.members() == staying[0].replicas("orders") == {node.name for node in (*staying, newcomer)}
 
 
 @pytest.mark.long
-def test_what_nobody_else_has_is_lost_only_on_an_operators_word(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_last_replica_is_lost_only_with_accept_loss(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, dead = nodes
@@ -116,7 +116,7 @@ def test_what_nobody_else_has_is_lost_only_on_an_operators_word(rabbits: Rabbits
         dead.kill()
         result = heal(staying, tmp_path)
         assert refusals(result) == {dead.name: "last_copy"}, result["warnings"]
-        assert "too few, of queue://eu/notes" in " ".join(result["warnings"])
+        assert "queue://eu/notes" in " ".join(result["warnings"])
         result = heal(staying, tmp_path, policy={**AT_ONCE, "accept_loss": ["queue://eu/notes"]})
         assert [link["node"] for link in result["pruned"]] == [dead.name], result["warnings"]
         with client(staying[0].address) as shop:
@@ -125,7 +125,7 @@ def test_what_nobody_else_has_is_lost_only_on_an_operators_word(rabbits: Rabbits
 
 
 @pytest.mark.long
-def test_a_queue_that_too_few_others_have_is_not_lost_either(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_dead_member_stays_while_a_queue_has_no_quorum_without_it(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         staying, dead, newcomer = nodes
         cluster([staying, dead])
@@ -135,11 +135,11 @@ def test_a_queue_that_too_few_others_have_is_not_lost_either(rabbits: Rabbits, t
         dead.kill()
         result = heal([staying, newcomer], tmp_path)
         assert (result["changed"], refusals(result)) == (False, {dead.name: "last_copy"}), result["warnings"]
-        assert "//orders cannot work: most copies are not running" in " ".join(result["warnings"])
+        assert "queue://orders cannot work" in " ".join(result["warnings"])
 
 
 @pytest.mark.long
-def test_who_has_data_does_not_join_and_who_has_what_the_cluster_has_does(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_node_joins_only_if_the_cluster_has_all_its_definitions(rabbits: Rabbits, tmp_path: Path) -> None:
     policy = 'rabbit_policy:set(<<"{}">>, <<"limits">>, <<".*">>, [{{<<"max-length">>, 9}}], 0, <<"all">>, <<"me">>)'
     with rabbits(4) as nodes:
         for node in nodes:
@@ -161,15 +161,14 @@ def test_who_has_data_does_not_join_and_who_has_what_the_cluster_has_does(rabbit
 
 
 @pytest.mark.long
-def test_those_with_data_stay_as_they_are_and_so_does_one_that_cannot_read_what_it_has(
-    rabbits: Rabbits, tmp_path: Path
-) -> None:
+def test_lone_nodes_with_messages_or_a_crashed_virtual_host_are_not_joined(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         *readable, damaged = nodes
         for node in readable:
             with client(node.address) as shop:
                 shop.declare("orders")
-        damaged.lose_virtual_host("/")
+                shop.publish("orders", b"1")
+        damaged.crash_virtual_host("/")
         result = heal(nodes, tmp_path)
         assert (result["changed"], set(refusals(result).values())) == (False, {"split"}), result["warnings"]
         for node in nodes:
@@ -177,7 +176,7 @@ def test_those_with_data_stay_as_they_are_and_so_does_one_that_cannot_read_what_
 
 
 @pytest.mark.long
-def test_a_member_that_runs_leaves_without_the_loss_of_a_message(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_running_member_is_removed_without_losing_a_message(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
@@ -198,8 +197,8 @@ def test_a_member_that_runs_leaves_without_the_loss_of_a_message(rabbits: Rabbit
 
 
 @pytest.mark.long
-def test_a_member_that_cannot_leave_after_all_serves_its_clients_again(rabbits: Rabbits, tmp_path: Path) -> None:
-    """Somebody has declared a queue on it since it was looked at."""
+def test_member_serves_clients_again_after_its_removal_fails(rabbits: Rabbits, tmp_path: Path) -> None:
+    """A client declares a queue on the member between the observation and the removal."""
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
@@ -221,15 +220,17 @@ def test_a_member_that_cannot_leave_after_all_serves_its_clients_again(rabbits: 
             assert leaving.name in seen.views
             return outcomes[0]
 
-        assert asyncio.run(prune()) == Failed("by now these would be lost with it: queue://late")
+        outcome = asyncio.run(prune())
+        assert isinstance(outcome, Failed)
+        assert "queue://late" in outcome.reason
         with client(leaving.address) as shop:
             shop.publish("late", b"1")
-        wait_until(leaving.shovels, 30, "the shovel to be back")
+        wait_until(leaving.has_shovel, 30, "the shovel to be back")
         assert leaving.name in staying[0].members()
 
 
 @pytest.mark.long
-def test_a_stream_is_copied_to_its_end_before_a_member_goes(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_member_is_removed_only_after_stream_replicas_have_caught_up(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
@@ -237,62 +238,60 @@ def test_a_stream_is_copied_to_its_end_before_a_member_goes(rabbits: Rabbits, tm
             shop.declare("empty", "stream")
             shop.declare("log", "stream")
             shop.publish("log", b"1")
-            wait_until(leaving.can_be_spared, 30, "RabbitMQ to know that the copies run")
+            wait_until(leaving.may_stop, 30, "RabbitMQ to know that the replicas run")
             for node in staying:
-                node.hold_streams()
+                node.suspend_streams()
             shop.send("log", b"2")
         result = heal(staying, tmp_path, policy=LIVE)
         assert not result["pruned"]
-        assert "the other members do not have all of stream://log yet" in " ".join(result["warnings"])
+        assert "stream://log have not caught up" in " ".join(result["warnings"])
         for node in staying:
-            node.let_streams_go()
+            node.resume_streams()
         result = heal(staying, tmp_path, policy=LIVE)
         assert [link["node"] for link in result["pruned"]] == [leaving.name], result["warnings"]
         assert max(node.stream_end() for node in staying) == 1
 
 
 @pytest.mark.long
-def test_a_stream_that_does_not_say_who_has_what_keeps_a_member_and_nobody_waits_long(
-    rabbits: Rabbits, tmp_path: Path
-) -> None:
+def test_unresponsive_stream_writer_blocks_a_removal_without_a_long_wait(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
         with client(leaving.address) as shop:
             shop.declare("log", "stream")
-            wait_until(leaving.can_be_spared, 30, "RabbitMQ to know that the copies run")
-        leaving.hold_streams()
+            wait_until(leaving.may_stop, 30, "RabbitMQ to know that the replicas run")
+        leaving.suspend_streams()
         began = time.monotonic()
         result = heal(staying, tmp_path, policy=LIVE)
         assert time.monotonic() - began < 60
-        leaving.let_streams_go()
+        leaving.resume_streams()
         assert not result["pruned"]
-        assert "the other members do not have all of stream://log yet" in " ".join(result["warnings"])
+        assert "stream://log have not caught up" in " ".join(result["warnings"])
 
 
 @pytest.mark.long
-def test_what_a_client_was_promised_while_a_node_joins_is_not_lost(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_queue_declared_during_a_join_is_not_lost(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(2) as nodes:
         newcomer = nodes[1]
-        promised: list[str] = []
+        confirmed: list[str] = []
 
         def declare() -> None:
             newcomer.wait_for_lock("selfheal_cluster_change")
             with contextlib.suppress(Exception), client(newcomer.address) as shop:
                 for number in itertools.count():
                     shop.declare(f"late{number}")
-                    promised.append(f"late{number}")
+                    confirmed.append(f"late{number}")
 
         clients = threading.Thread(target=declare)
         clients.start()
         heal(nodes, tmp_path)
         clients.join()
-        assert set(promised) <= newcomer.queues() | nodes[0].queues()
+        assert set(confirmed) <= newcomer.queues() | nodes[0].queues()
 
 
 @pytest.mark.long
-def test_who_is_just_connecting_keeps_nobody_connected(rabbits: Rabbits, tmp_path: Path) -> None:
-    """RabbitMQ 3.10 stops disconnecting clients there."""
+def test_half_open_connections_do_not_block_a_removal(rabbits: Rabbits, tmp_path: Path) -> None:
+    """The drain of RabbitMQ 3.10 aborts at such a connection."""
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
@@ -304,10 +303,10 @@ def test_who_is_just_connecting_keeps_nobody_connected(rabbits: Rabbits, tmp_pat
 
 
 @pytest.mark.long
-def test_nodes_that_lose_their_disks_in_turn_come_back_by_the_same_names_and_no_message_is_lost(
+def test_members_that_lose_their_disks_one_by_one_rejoin_without_losing_a_message(
     rabbits: Rabbits, tmp_path: Path
 ) -> None:
-    """Nobody uses the queue meanwhile, as a dead letter queue."""
+    """The queue is idle, like a dead letter queue, so no write refills an empty replica."""
     with rabbits(3) as nodes, ExitStack() as stack:
         cluster(nodes)
         members = {node.name: node for node in nodes}
@@ -322,17 +321,17 @@ def test_nodes_that_lose_their_disks_in_turn_come_back_by_the_same_names_and_no_
             result = heal(list(members.values()), tmp_path)
             assert [link["node"] for link in result["connected"]] == [emptied.name], result["warnings"]
             assert (result["verdict"], result["warnings"]) == ("whole", [])
-            assert emptied.members() == nodes[0].members() == nodes[0].copies("orders") == members.keys()
-            wait_until(lambda node=emptied: node.stream_end() == 0, 60, "RabbitMQ to fill the copy of the stream")
+            assert emptied.members() == nodes[0].members() == nodes[0].replicas("orders") == members.keys()
+            wait_until(lambda node=emptied: node.stream_end() == 0, 60, "RabbitMQ to fill the replica of the stream")
         nodes[0].kill()
-        wait_until(lambda: emptied.knows_leader("orders"), 60, "a leader")
+        wait_until(lambda: emptied.has_leader("orders"), 60, "a leader")
         with client(emptied.address) as shop:
             assert shop.take("orders") == b"1"
 
 
 @pytest.mark.long
-def test_a_newcomer_is_not_mixed_up_with_a_member_that_lost_its_disk(rabbits: Rabbits, tmp_path: Path) -> None:
-    """The newcomer is the first by name, and joins while the members still list the other one."""
+def test_new_node_and_member_without_its_disk_join_in_one_run(rabbits: Rabbits, tmp_path: Path) -> None:
+    """The new node sorts first, so it joins while the members still list the emptied node."""
     with rabbits(4) as nodes, ExitStack() as stack:
         newcomer, *members = nodes
         cluster(members)
@@ -345,21 +344,21 @@ def test_a_newcomer_is_not_mixed_up_with_a_member_that_lost_its_disk(rabbits: Ra
         assert result["verdict"] == "whole", result["warnings"]
         names = {node.name for node in everyone}
         assert all(node.members() == names for node in everyone)
-        assert members[0].copies("orders") == names - {newcomer.name}
+        assert members[0].replicas("orders") == names - {newcomer.name}
         with client(emptied.address) as shop:
             assert shop.take("orders") == b"1"
 
 
 @pytest.mark.long
-def test_a_copy_that_is_owed_of_what_is_another_queue_by_now_is_written_off(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_pending_replica_is_dropped_if_its_queue_is_no_longer_a_quorum_queue(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
         with client(staying[0].address) as shop:
             shop.declare("orders", "classic")
-        owed = f'[[<<"{leaving.name}">>, <<"/">>, <<"orders">>]]'
+        pending = f'[[<<"{leaving.name}">>, <<"/">>, <<"orders">>]]'
         parameter = "selfheal_cluster_copies"
-        staying[0].eval(f'rabbit_runtime_parameters:set_global({parameter}, {owed}, <<"test">>)')
+        staying[0].eval(f'rabbit_runtime_parameters:set_global({parameter}, {pending}, <<"test">>)')
         result = heal(nodes, tmp_path)
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
         result = heal(staying, tmp_path, policy=LIVE)
@@ -368,10 +367,10 @@ def test_a_copy_that_is_owed_of_what_is_another_queue_by_now_is_written_off(rabb
 
 
 @pytest.mark.long
-def test_the_same_with_the_members_in_khepri(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_dead_member_is_replaced_after_migration_to_khepri(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(4) as nodes:
         if not nodes[0].keeps_mnesia() or nodes[0].eval("rabbit_feature_flags:is_supported(khepri_db)") != "true":
-            pytest.skip("this RabbitMQ has no choice")
+            pytest.skip("this RabbitMQ cannot migrate from Mnesia to Khepri")
         for node in nodes:
             assert node.eval("rabbit_feature_flags:enable(khepri_db)", 60) == "ok"
         *three, newcomer = nodes

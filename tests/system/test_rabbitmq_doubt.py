@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Driver ``rabbitmq`` where nodes hang, are parted or are others, and where runs are killed or meet."""
+"""Tests of the rabbitmq driver with frozen, partitioned or wrong nodes, and with killed or concurrent runs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, cast
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import is_gone_call
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import probe_call
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.connection import NodeConnection
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 
@@ -26,7 +26,7 @@ from tests.harness.waiting import wait_until
 
 
 @pytest.mark.long
-def test_nothing_is_changed_on_doubt(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_no_member_is_removed_while_it_is_frozen_or_without_a_quorum(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         first, second, third = nodes
@@ -44,8 +44,8 @@ def test_nothing_is_changed_on_doubt(rabbits: Rabbits, tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_a_member_that_hangs_is_not_dead_even_when_the_others_have_dropped_it(rabbits: Rabbits, tmp_path: Path) -> None:
-    """After the net tick, which is a minute."""
+def test_frozen_member_is_not_dead_even_after_the_others_disconnect_it(rabbits: Rabbits, tmp_path: Path) -> None:
+    """The others disconnect it when the net tick fails, after about a minute."""
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, frozen = nodes
@@ -54,12 +54,12 @@ def test_a_member_that_hangs_is_not_dead_even_when_the_others_have_dropped_it(ra
         result = heal(staying, tmp_path, policy={**LIVE, "silent_is_dead": True}, driver_config={"timeout": 5})
         frozen.thaw()
         assert (result["changed"], set(refusals(result))) == (False, {frozen.name}), result["warnings"]
-        # RabbitMQ 4.0 waits for it before it says whether it is parted from others
-        assert re.search("something is there|did not say in time", " ".join(result["warnings"]))
+        # RabbitMQ 4.0 waits for the frozen member before it reports partitions.
+        assert re.search("process still exists|did not report in time", " ".join(result["warnings"]))
 
 
 @pytest.mark.long
-def test_a_partition_is_told_and_nobody_leaves(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_partition_is_reported_and_no_member_is_removed(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         if not nodes[0].keeps_mnesia():
             pytest.skip("this RabbitMQ has no partitions")
@@ -70,7 +70,7 @@ def test_a_partition_is_told_and_nobody_leaves(rabbits: Rabbits, tmp_path: Path)
 
 
 @pytest.mark.long
-def test_a_run_that_is_killed_after_any_change_is_taken_up_by_the_next(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_next_run_continues_after_a_kill_during_a_join_or_a_removal(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         kill_after("rabbitmq.changes.Changes.make", params(nodes), tmp_path)
         assert len(nodes[0].members()) == 2
@@ -84,7 +84,7 @@ def test_a_run_that_is_killed_after_any_change_is_taken_up_by_the_next(rabbits: 
 
 
 @pytest.mark.long
-def test_a_member_gets_its_copies_back_though_runs_are_killed_meanwhile(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_emptied_member_gets_its_replicas_back_although_runs_are_killed(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes, ExitStack() as stack:
         cluster(nodes)
         *staying, lost = nodes
@@ -92,24 +92,24 @@ def test_a_member_gets_its_copies_back_though_runs_are_killed_meanwhile(rabbits:
             shop.declare("orders", "quorum")
             shop.declare("shared by two", "quorum")
             shop.publish("shared by two", b"1")
-        staying[0].take_copy_off("shared by two", staying[1])
+        staying[0].delete_replica("shared by two", staying[1])
         members = [*staying, without_disk(lost, stack)]
         everyone = {node.name for node in members}
         for killed_in in ("_remove_replicas", "_join_cluster"):
             kill_after(f"rabbitmq.changes.Changes.{killed_in}", params(members), tmp_path)
-            assert staying[0].copies("orders") == everyone - {lost.name}
+            assert staying[0].replicas("orders") == everyone - {lost.name}
         assert staying[0].members() == everyone
         result = wait_for_result(start_run(params(members), tmp_path))
         assert result["verdict"] == "whole", result["warnings"]
-        assert staying[0].copies("orders") == everyone
-        assert staying[0].copies("shared by two") == {staying[0].name, lost.name}
+        assert staying[0].replicas("orders") == everyone
+        assert staying[0].replicas("shared by two") == {staying[0].name, lost.name}
         assert not heal(members, tmp_path)["changed"]
         with client(lost.address) as shop:
             assert shop.take("shared by two") == b"1"
 
 
 @pytest.mark.long
-def test_a_live_member_goes_wholly_though_the_run_is_killed_meanwhile(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_removal_of_a_running_member_completes_although_the_run_is_killed(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         cluster(nodes)
         *staying, leaving = nodes
@@ -125,7 +125,7 @@ def test_a_live_member_goes_wholly_though_the_run_is_killed_meanwhile(rabbits: R
 
 
 @pytest.mark.long
-def test_two_runs_without_a_common_memory_make_one_cluster(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_two_runs_with_separate_state_directories_create_one_cluster(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes:
         runs = [start_run(params(nodes), tmp_path / name) for name in ("here", "there")]
         for run in runs:
@@ -136,7 +136,7 @@ def test_two_runs_without_a_common_memory_make_one_cluster(rabbits: Rabbits, tmp
 
 
 @pytest.mark.long
-def test_what_is_no_rabbitmq_is_told(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_node_without_rabbitmq_is_reported(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(2) as nodes, beams(1, port=nodes[0].port) as (plain,):
         cluster(nodes)
         stopped = nodes[1]
@@ -150,20 +150,20 @@ def test_what_is_no_rabbitmq_is_told(rabbits: Rabbits, tmp_path: Path) -> None:
             heal(nodes, tmp_path, driver_config={"cookie": "another one"})
 
 
-def test_whether_a_node_runs_is_asked_of_the_epmd_of_its_host() -> None:
+def test_probe_queries_the_epmd_of_the_host_for_the_node() -> None:
     (address,) = loopback_addresses(1)
     with epmd(address) as epmd_port, beam(f"one@{address}", address, port=None, epmd_port=epmd_port) as witness:
 
-        def asked(name: str, at: int = epmd_port) -> Any:
-            async def ask() -> Any:
+        def probed(name: str, at: int = epmd_port) -> Any:
+            async def probe() -> Any:
                 connection = await NodeConnection.open(
                     witness.name, address, cookie=COOKIE, epmd_port=epmd_port, timeout=5
                 )
-                (answer,) = await connection.call_all([is_gone_call(f"{name}@{address}", None, at, 2)], 10)
+                (answer,) = await connection.call_all([probe_call(f"{name}@{address}", None, at, 2)], 10)
                 connection.close()
                 return answer
 
-            return asyncio.run(ask())
+            return asyncio.run(probe())
 
-        assert (asked("one"), asked("on"), asked("two")) == ("runs", "gone", "gone")
-        assert asked("one", free_port(address)) == "silent"
+        assert (probed("one"), probed("on"), probed("two")) == ("runs", "gone", "gone")
+        assert probed("one", free_port(address)) == "silent"

@@ -21,7 +21,7 @@ def strings_used_by(where: str) -> set[str]:
     file, _colons, name = where.partition("::")
     path = ROOT / "tests" / "system" / file
     test = _definitions(path).get(name)
-    assert isinstance(test, ast.FunctionDef), f"{where}: no such test"
+    assert isinstance(test, ast.FunctionDef | ast.ClassDef), f"{where}: no such test"
     marks = {ast.unparse(decorator) for decorator in test.decorator_list}
     assert not any(mark.startswith(("pytest.mark.skip(", "pytest.mark.xfail")) for mark in marks), f"{where}: {marks}"
     found: set[str] = set()

@@ -1,56 +1,64 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Real RabbitMQ nodes on loopback, each with an address and a database of its own.
+"""Starts real RabbitMQ nodes on loopback, each with its own address and database.
 
-    with rabbits(2) as nodes:                     # app@127.x.y.1 and app@127.x.y.2, each a cluster of its own
-        nodes[1].join(nodes[0])                   # nodes[1] gives up what it holds and joins nodes[0]
+    with rabbits(2) as nodes:                     # app@127.x.y.1 and app@127.x.y.2, not clustered
+        nodes[1].join(nodes[0])                   # resets nodes[1] and joins it to nodes[0]
         nodes[0].partitions(), nodes[0].members()
-        nodes[0].peers(), nodes[0].downs()        # all that a Beam can do
+        nodes[0].peers(), nodes[0].downs()        # every method of Beam works too
 
-RabbitMQ is started as Debian's rabbitmq-server does it, with ``erl``, its own boot module and the package's plugins
-directory, and not as the package's service. It listens for clients on AMQP's own port, see ``amqp``, and for
-Erlang's distribution on one fixed port, without an epmd.
+A node is started with ``erl`` and RabbitMQ's boot module, as Debian's rabbitmq-server script does, not as a service. It
+listens on the AMQP port (see the module ``amqp``) and on one fixed distribution port, without epmd.
 """
 
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import shutil
 import subprocess
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, join, start_nodes, write_cookie
 from tests.harness.loopback import free_port, loopback_addresses
 from tests.harness.waiting import wait_until
 
 AMQP = 5672
-_STARTS = 120
-"""Seconds for one node on a busy machine; some 6 on an idle one."""
-_MOST = 5
-"""Nodes that one test takes."""
+_BOOT_TIMEOUT = 120
+"""Seconds for a node to boot on a busy machine. It takes about 6 on an idle machine."""
+_MAX_NODES = 5
+"""The largest number of nodes that one test uses."""
+_AS_LIST = "if is_map(Nodes) -> maps:keys(Nodes); true -> Nodes end"
 
 
 class Rabbit(Beam):
-    """One node, without any data of an earlier one at this address.
+    """A RabbitMQ node that starts with an empty data directory.
 
-    Its ``prevent_overlapping_partitions`` is false, as the package's start script has it.
+    ``prevent_overlapping_partitions`` is false, as in RabbitMQ's start script.
+
+    :param definitions: a document of definitions that the node loads at boot.
     """
 
-    def __init__(self, address: str, home: Path, port: int) -> None:
+    def __init__(self, address: str, home: Path, port: int, definitions: Mapping[str, Any] | None = None) -> None:
         name = f"{BASENAME}@{address}"
         directory = home / address
         shutil.rmtree(directory, ignore_errors=True)
         directory.mkdir()
         self.home = home
         configuration = directory / "rabbitmq.conf"
-        configuration.write_text(f"listeners.tcp.1 = {address}:{AMQP}\nlog.console = false\nlog.file.level = warning\n")
+        settings = f"listeners.tcp.1 = {address}:{AMQP}\nlog.console = false\nlog.file.level = warning\n"
+        if definitions:
+            (directory / "definitions.json").write_text(json.dumps(definitions))
+            settings += f"load_definitions = {directory / 'definitions.json'}\n"
+        configuration.write_text(settings)
         plugins = _plugins()
         environment = {
             "ERL_LIBS": plugins,
@@ -65,97 +73,97 @@ class Rabbit(Beam):
             "RABBITMQ_MNESIA_DIR": directory / "database",
             "RABBITMQ_LOG_BASE": directory,
             "RABBITMQ_PID_FILE": directory / "pid",
-            "ERL_ZFLAGS": "-start_epmd false",  # of a node that RabbitMQ starts only to have an epmd
+            "ERL_ZFLAGS": "-start_epmd false",  # for the helper node that RabbitMQ runs to start epmd
         }
         arguments = [word for key, value in environment.items() for word in ("-env", key, str(value))]
         arguments += ["-boot", "start_sasl", "-syslog", "logger", "[]", "-syslog", "syslog_error_logger", "false"]
         arguments += ["-s", "rabbit", "boot"]
         super().__init__(name, address, home, port=port, pop=False, arguments=arguments)
 
-    def wait_ready(self, timeout: float = _STARTS) -> None:
+    def wait_ready(self, timeout: float = _BOOT_TIMEOUT) -> None:
         super().wait_ready(timeout)
         wait_until(lambda: self.eval("rabbit:is_running()") == "true", timeout, f"RabbitMQ on {self.name}")
         assert not (os.environ.get("TEST_KHEPRI") and self.keeps_mnesia()), "this RabbitMQ does not start with Khepri"
 
     def join(self, member: Rabbit) -> None:
-        if self._is_newer():
+        if self._has_db_cluster():
             assert self.eval(f"rabbit_db_cluster:join('{member.name}', disc)", 60) == "ok"
             return
         self.stop_app()
         assert self.eval(f"rabbit_mnesia:join_cluster('{member.name}', disc)", 60) == "ok"
         self.start_app()
 
-    def rest(self) -> None:
-        """Leave everyone alone until :meth:`renew`. One that cannot is killed."""
-        self._or_kill("[exit(P, kill) || P <- [whereis(holder)], is_pid(P)], rabbit:stop()")
+    def park(self) -> None:
+        """Stop RabbitMQ between two tests, or kill the node if that fails."""
+        self._eval_or_kill("[exit(P, kill) || P <- [whereis(holder)], is_pid(P)], rabbit:stop()")
 
-    def lose_links(self) -> None:
-        """Lose all links."""
-        self._or_kill("[erlang:disconnect_node(N) || N <- nodes()]")
+    def disconnect_all(self) -> None:
+        """Disconnect from all nodes."""
+        self._eval_or_kill("[erlang:disconnect_node(N) || N <- nodes()]")
 
     def renew(self) -> None:
-        """Be as if it had been started now: alone and without data. One that cannot is killed."""
+        """Reset and start RabbitMQ after :meth:`park`, or kill the node if that fails."""
         reset = "try rabbit_db:force_reset() catch error:undef -> rabbit_mnesia:force_reset() end"
-        self._or_kill(f"ok = {reset}, ok = rabbit:start(), recorder ! forget, true = rabbit:is_running()")
+        self._eval_or_kill(f"ok = {reset}, ok = rabbit:start(), recorder ! forget, true = rabbit:is_running()")
 
     def runs(self) -> bool:
-        """Whether it was not killed."""
+        """Return True if the node's process exists."""
         return self.process.poll() is None
 
-    def _or_kill(self, expressions: str) -> None:
+    def _eval_or_kill(self, expressions: str) -> None:
         if not self.runs():
             return
         self.thaw()
         try:
-            # An earlier answer may still come, if somebody did not wait for it.
-            done = self.eval(f"begin {expressions}, {{done, {id(expressions)}}} end", _STARTS)
+            # The marker distinguishes this reply from a late reply to an earlier call.
+            done = self.eval(f"begin {expressions}, {{done, {id(expressions)}}} end", _BOOT_TIMEOUT)
         except RuntimeError as error:
             done = str(error)
         if done != f"{{done,{id(expressions)}}}":
             self.kill()
 
     def stop_app(self) -> None:
-        """What ``rabbitmqctl stop_app`` does; the node goes on, with the application loaded."""
+        """Stop RabbitMQ and keep the Erlang node running, like ``rabbitmqctl stop_app``."""
         self.eval("rabbit:stop()", 60)
 
     def start_app(self) -> None:
         self.eval("rabbit:start()", 60)
 
-    def lose_virtual_host(self, name: str) -> None:
-        """What a damaged message store does to it."""
+    def crash_virtual_host(self, name: str) -> None:
+        """Crash a virtual host, as a damaged message store does."""
         self.eval(f'begin {{ok, Top}} = rabbit_vhost_sup_sup:get_vhost_sup(<<"{name}">>), exit(Top, kill) end')
         is_up = f'rabbit_vhost_sup_sup:is_vhost_alive(<<"{name}">>)'
         wait_until(lambda: self.eval(is_up) == "false", 10, f"{name} to be down")
 
-    def can_be_spared(self) -> bool:
-        """By RabbitMQ's own check, for which a new copy of a stream counts some time after it runs."""
+    def may_stop(self) -> bool:
+        """Return True if RabbitMQ's own quorum check lets the node stop. It counts a new stream replica late."""
         check = "list_with_minimum_quorum_for_cli"
         modules = "[rabbit_upgrade_preparation, rabbit_quorum_queue]"
         return self.eval(f"(hd([M || M <- {modules}, erlang:function_exported(M, {check}, 0)])):{check}()") == "[]"
 
-    def hold_streams(self) -> None:
-        """Its copies of streams get nothing until :meth:`let_streams_go`."""
-        copies = "[P || {_, P, _, _} <- supervisor:which_children(osiris_server_sup), is_pid(P)]"
-        hold = "[erlang:suspend_process(P) || P <- Copies], receive go -> ok end"
-        self.eval(f"begin Copies = {copies}, register(holder, spawn(fun() -> {hold} end)) end")
+    def suspend_streams(self) -> None:
+        """Suspend this node's stream replicas until :meth:`resume_streams`."""
+        replicas = "[P || {_, P, _, _} <- supervisor:which_children(osiris_server_sup), is_pid(P)]"
+        hold = "[erlang:suspend_process(P) || P <- Replicas], receive go -> ok end"
+        self.eval(f"begin Replicas = {replicas}, register(holder, spawn(fun() -> {hold} end)) end")
 
-    def let_streams_go(self) -> None:
+    def resume_streams(self) -> None:
         self.eval("holder ! go")
 
     def start_shovel(self, queue: str) -> None:
-        """From this queue to itself, as a client within this node that comes back by itself."""
+        """Start a shovel from a queue to itself. A shovel is a client inside the node that reconnects."""
         self.eval("rabbit:start_apps([rabbitmq_shovel])", 60)
         ends = {"src-uri": "amqp://", "dest-uri": "amqp://", "src-queue": queue, "dest-queue": queue}
         given = ", ".join(f'{{<<"{key}">>, <<"{value}">>}}' for key, value in ends.items())
         done = self.eval(f'rabbit_runtime_parameters:set(<<"/">>, <<"shovel">>, <<"own">>, [{given}], none)')
         assert done == "ok", done
-        wait_until(self.shovels, 60, "the shovel")
+        wait_until(self.has_shovel, 60, "the shovel")
 
-    def shovels(self) -> bool:
+    def has_shovel(self) -> bool:
         return self.eval("rabbit_direct:list_local()") != "[]"
 
     def stream_end(self) -> int:
-        """The last offset of its only stream, -1 if it has none."""
+        """Return the last offset of the node's only stream, or -1 if there is none."""
         counters = "maps:values(osiris_counters:overview())"
         return int(
             self.eval(f"lists:max([-1 | [maps:get(offset, One) || One <- {counters}, is_map_key(offset, One)]])")
@@ -165,53 +173,82 @@ class Rabbit(Beam):
         return self.names("[binary_to_atom(N) || {resource, _, _, N} <- rabbit_amqqueue:list_names()]")
 
     def wait_for_lock(self, name: str) -> None:
-        """Until somebody holds this lock of ``global``. To try it would take it from who wants it."""
+        """Wait until a process holds this lock of ``global``, without competing for the lock."""
         is_held = f"ets:member(global_locks, {name})"
         self.eval(f"(fun Wait() -> case {is_held} of true -> ok; false -> timer:sleep(1), Wait() end end)()", 120)
 
     def members(self) -> frozenset[str]:
-        """Who is in its member table."""
-        return self.names("rabbit_nodes:list_members()" if self._is_newer() else "mnesia:system_info(db_nodes)")
+        """Return the members that this node lists."""
+        return self.names("rabbit_nodes:list_members()" if self._has_db_cluster() else "mnesia:system_info(db_nodes)")
 
     def keeps_mnesia(self) -> bool:
-        """Whether its member table is in Mnesia, which is the default before RabbitMQ 4.2."""
+        """Return True if the metadata store is Mnesia, which is the default before RabbitMQ 4.2."""
         return self.eval("(catch rabbit_khepri:is_enabled()) =:= true") == "false"
 
     def has_applied_all_metadata(self) -> bool:
-        """Whether this node has applied all that the Khepri leader has logged."""
+        """Return True if this node has applied the whole log of the Khepri leader."""
         store = "{rabbitmq_metadata, node()}"
         applied = f"maps:get(last_applied, ra:key_metrics({store}))"
         return (
             self.eval(f"{applied} =:= maps:get(last_index, ra:key_metrics(element(3, ra:members({store}))))") == "true"
         )
 
-    def copies(self, queue: str) -> frozenset[str]:
-        """The nodes that have one of a quorum queue."""
+    def replicas(self, queue: str) -> frozenset[str]:
+        """Return the nodes that a quorum queue or a stream lists as replicas."""
         found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'
-        return self.names(f"begin {found}, rabbit_quorum_queue:get_replicas(Q) end")
+        return self.names(f"begin {found}, #{{nodes := Nodes}} = amqqueue:get_type_state(Q), {_AS_LIST} end")
 
-    def has_copy(self, queue: str) -> bool:
-        """Whether its own copy of a quorum queue runs, and not only is listed."""
+    def runs_replica(self, queue: str) -> bool:
+        """Return True if this node's replica of a quorum queue runs."""
         found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'
         return self.eval(f"begin {found}, is_pid(whereis(element(1, amqqueue:get_pid(Q)))) end") == "true"
 
-    def take_copy_off(self, queue: str, node: Rabbit) -> None:
+    def delete_replica(self, queue: str, node: Rabbit) -> None:
         done = self.eval(f'rabbit_quorum_queue:delete_member(<<"/">>, <<"{queue}">>, \'{node.name}\')', 30)
         assert done == "ok", done
 
-    def knows_leader(self, queue: str) -> bool:
-        """Whether a quorum queue has one that runs."""
+    def has_leader(self, queue: str) -> bool:
+        """Return True if a quorum queue has a running leader."""
         found = f'{{ok, Q}} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"/">>, queue, <<"{queue}">>))'
         members = "ra:members([{Name, N} || N <- rabbit_quorum_queue:get_replicas(Q)])"
         return self.eval(f"begin {found}, {{Name, _}} = amqqueue:get_pid(Q), element(1, {members}) end", 30) == "ok"
 
     def partitions(self) -> frozenset[str]:
-        """From whom it says that it was parted."""
+        """Return the members from which this node reports a partition."""
         return self.names("rabbit_node_monitor:partitions()") if self.keeps_mnesia() else frozenset()
 
     def runs_alone(self) -> bool:
-        """By its member table."""
+        """Return True if Mnesia lists no other node as running."""
         return self.names("mnesia:system_info(running_db_nodes)") == {self.name}
+
+    def coordinator_members(self) -> frozenset[str]:
+        """Return the nodes in the Raft group of the stream coordinator."""
+        return self.names("[Node || {_, Node} <- element(2, ra:members({rabbit_stream_coordinator, node()}))]")
+
+    def forget_member(self, node: Rabbit) -> None:
+        """Forget a member without removing its replicas, as the clean-up of peer discovery does."""
+        function = "rabbit_db_cluster:forget_member" if self._has_db_cluster() else "rabbit_mnesia:forget_cluster_node"
+        wait_until(lambda: self.eval(f"catch {function}('{node.name}', false)") == "ok", 60, f"{node.name} to leave")
+
+    @contextmanager
+    def deaf(self) -> Iterator[None]:
+        """Stop reading from the other members and keep the connections open, as if their packets were dropped."""
+        sockets = "[Port || {Node, Port} <- erlang:system_info(dist_ctrl), lists:member(Node, nodes())]"
+        self.eval(f"[ok = inet:setopts(Port, [{{active, false}}]) || Port <- {sockets}]")
+        try:
+            yield
+        finally:
+            self.eval(f"[inet:setopts(Port, [{{active, true}}]) || Port <- {sockets}]")
+
+    @contextmanager
+    def isolated(self) -> Iterator[None]:
+        """Disconnect from the other members, and reject them by a wrong cookie."""
+        peers = "[" + ", ".join(f"'{name}'" for name in self.members() - {self.name}) + "]"
+        self.eval(f"[erlang:set_cookie(N, wrong) || N <- {peers}], [erlang:disconnect_node(N) || N <- {peers}]")
+        try:
+            yield
+        finally:
+            self.eval(f"[erlang:set_cookie(N, erlang:get_cookie()) || N <- {peers}]")
 
     def missing_functions(self, script: str) -> set[str]:
         """Return the functions that a generated script would call here, and that this release does not have."""
@@ -224,34 +261,33 @@ class Rabbit(Beam):
         found = self.eval(f'{{text, lists:join(";", missing_functions:in_file("{path}"))}}')
         return set(filter(None, found.split(";")))
 
-    def _is_newer(self) -> bool:
-        """Whether it has the functions that serve Mnesia and Khepri."""
+    def _has_db_cluster(self) -> bool:
+        """Return True if this release has the module that serves both Mnesia and Khepri."""
         return self.eval("erlang:function_exported(rabbit_db_cluster, join, 2)") == "true"
 
     def _line(self, timeout: float) -> str:
-        """RabbitMQ sets the title of a terminal, without a line's end."""
+        """Drop the escape sequence by which RabbitMQ sets the terminal title, which ends in no newline."""
         return super()._line(timeout).rpartition("\a")[2]
 
 
 @contextmanager
 def rabbits(count: int) -> Iterator[list[Rabbit]]:
-    """``count`` fresh nodes that know nobody, on one distribution port, once RabbitMQ runs on all of them."""
+    """Start ``count`` unclustered nodes on one distribution port, and wait until RabbitMQ runs on all."""
     with start_nodes("rabbitmq", count, lambda address, port, home: Rabbit(address, home, port)) as nodes:
         yield nodes
 
 
 Rabbits = Callable[[int], AbstractContextManager[list[Rabbit]]]
-"""Gives what :func:`rabbits` gives."""
+"""A function with the signature of :func:`rabbits`."""
 
 
 @contextmanager
 def rabbits_again() -> Iterator[Rabbits]:
-    """:func:`rabbits` for many tests: who still runs after one is emptied for the next, in a sixth of the processor
-    time of a start."""
+    """Yield a :func:`rabbits` that reuses nodes between tests. A reset takes a sixth of the CPU time of a boot."""
     with ExitStack() as stack:
         home = Path(stack.enter_context(TemporaryDirectory(prefix="rabbitmq-", ignore_cleanup_errors=True)))
         write_cookie(home, COOKIE)
-        addresses = loopback_addresses(_MOST)
+        addresses = loopback_addresses(_MAX_NODES)
         port = free_port(addresses[0])
         nodes: dict[str, Rabbit] = {}
 
@@ -269,40 +305,42 @@ def rabbits_again() -> Iterator[Rabbits]:
             try:
                 yield list(threads.map(ready, addresses[:count]))
             finally:
-                list(threads.map(Rabbit.rest, nodes.values()))
-                # Where both ends do it at the same time, they sometimes never find each other again.
+                list(threads.map(Rabbit.park, nodes.values()))
+                # One at a time: if both ends disconnect at once, they sometimes never reconnect.
                 for node in nodes.values():
-                    node.lose_links()
+                    node.disconnect_all()
 
-        with ThreadPoolExecutor(_MOST) as threads:
+        with ThreadPoolExecutor(_MAX_NODES) as threads:
             yield take
 
 
 def cluster(nodes: Sequence[Rabbit]) -> None:
-    """One RabbitMQ cluster of them, in one whole mesh."""
+    """Join the nodes into one cluster, and wait for a full mesh."""
     for node in nodes[1:]:
         node.join(nodes[0])
     join(nodes)
 
 
-def without_disk(node: Rabbit, stack: ExitStack) -> Rabbit:
-    """The same node, killed and started again by its name with an empty disk, until the stack ends.
+def without_disk(node: Rabbit, stack: ExitStack, definitions: Mapping[str, Any] | None = None) -> Rabbit:
+    """Kill a node, and start it again under its name with an empty disk. It runs until the stack ends.
 
     The node must lead no queue. Khepri would record the new leader and send that entry to the emptied node, and an
     entry that arrives during its boot can crash the boot (RabbitMQ 4.2.5).
     """
-    if not node.keeps_mnesia():
+    if node.runs() and not node.keeps_mnesia():
         wait_until(node.has_applied_all_metadata, 60, "Khepri to have nothing left to send")
     node.kill()
-    emptied = Rabbit(node.address, node.home, int(node.port or 0))
+    emptied = Rabbit(node.address, node.home, int(node.port or 0), definitions)
     stack.callback(emptied.kill)
     emptied.wait_ready()
     return emptied
 
 
 def part(one: Rabbit, other: Rabbit) -> None:
-    """A network partition, which at least one of them tells of. Where they meet again before both have noticed that
-    they were apart, there is none: then they are parted once more."""
+    """Cause a Mnesia partition that at least one of the nodes reports.
+
+    There is no partition if the nodes reconnect before both have noticed the disconnect, so it takes several attempts.
+    """
     for _attempt in range(5):
         other.eval("global:disconnect()")
         with contextlib.suppress(AssertionError):
@@ -316,7 +354,7 @@ def part(one: Rabbit, other: Rabbit) -> None:
 
 @cache
 def _plugins() -> str:
-    """Return the directory of RabbitMQ's parts: that of the conda environment on the PATH, or else Debian's."""
+    """Return RabbitMQ's plugins directory, from the conda environment on the PATH or else from Debian's package."""
     prefix = Path(shutil.which("rabbitmqctl") or "/usr/sbin/rabbitmqctl").parents[1]
     if (prefix / "conda-meta").is_dir():
         return str(prefix / "lib" / "rabbitmq" / "plugins")

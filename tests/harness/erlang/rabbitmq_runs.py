@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs of the collection for clusters of RabbitMQ."""
+"""Runs the reconciler against RabbitMQ test nodes."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ LIVE = {**AT_ONCE, "prune_live": True, "drain": True}
 
 
 def params(nodes: Sequence[Rabbit], **options: Any) -> dict[str, Any]:
-    """Of the module, for exactly these nodes."""
+    """Return the module's parameters for a static list of these nodes."""
     return {
         "topology": "mq",
         "strategy": "static",
@@ -35,7 +35,7 @@ def params(nodes: Sequence[Rabbit], **options: Any) -> dict[str, Any]:
 
 
 def heal(nodes: Sequence[Rabbit], memory: Path, *, check: bool = False, **options: Any) -> dict[str, Any]:
-    """The result of one run."""
+    """Run the reconciler once with ``memory`` as the state directory, and return the result."""
     topology = topology_of(params(nodes, **options))
     return with_warnings(converge(topology, check, 5, state=open_state(topology, str(memory))))
 

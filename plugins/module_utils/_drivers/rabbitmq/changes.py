@@ -1,140 +1,160 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changes the membership of RabbitMQ."""
+"""Joins nodes to a RabbitMQ cluster, adds replicas on them, and forgets members.
+
+Each step is one script in ``scripts/``, which a broker runs to its end even if the run that sent it is killed.
+"""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import partial
-from typing import AbstractSet, Callable, Collection, Optional, Union, cast
+from typing import Any, Callable, Optional, Sequence, cast
 
+from ..._erldist.terms import Atom
 from ..._model.nodes import Node
-from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from ..._model.outcomes import Done, Failed, Outcome, Pending
 from ..._model.plan import PRUNE, Action
 from ..common.beam.members import BeamMembers
 from ..common.polling import poll_until
-from .cluster_queries import at_risk_call, at_risk_in, replica_status_call, replica_status_in
-from .joining import forget_emptied_call, join_call, join_problem
-from .leaving import forget_call, forget_problem, lost_problem
-from .replicas import add_replicas_call, clear_pending_replicas_call, remove_replicas_call, remove_replicas_problem
-from .replies import KHEPRI, RabbitView
-from .script_parts import is_undecided
-from .table_builder import Views, emptied
+from .change_results import Problem, is_already_forgotten, problem_in, would_be_lost
+from .cluster_queries import ClusterQueries
+from .generated_scripts import ADD_REPLICAS, CLEAR_PENDING_REPLICAS, FORGET, FORGET_EMPTIED, JOIN, REMOVE_REPLICAS
+from .layout import Layout
+from .replies import KHEPRI, RUNNING, RabbitView
+from .script_parts import milliseconds, script_call
 
-_Problem = Union[Failed, Unknown]
 _CHANGE = 300.0
-"""Seconds for a call that changes something; a node without data takes 3 to 9 to join."""
-_WAIT = 120.0
-"""Seconds for what such a call waits for on another node, such as its stop."""
+"""Seconds for a script that changes something. A node without data joins in 3 to 9 seconds."""
+_WAIT = milliseconds(120.0)
+"""Milliseconds for each call that such a script makes on another node."""
 _REPLICAS = 10.0
-"""Seconds for new replicas to show."""
+"""Seconds for new replicas to start voting."""
 
 
 class Changes:
-    """Joins and removes members.
+    """Performs the actions of a plan.
 
     :param grow: whether members get replicas of all quorum queues and streams.
-    :param may_lose: whether the policy accepts the loss of a queue or a stream.
+    :param may_lose: returns True if the policy accepts the loss of a queue or a stream.
     """
 
-    def __init__(self, members: BeamMembers, grow: bool, may_lose: Callable[[str], bool]) -> None:
+    def __init__(
+        self, members: BeamMembers, queries: ClusterQueries, grow: bool, may_lose: Callable[[str], bool]
+    ) -> None:
         self._members = members
+        self._queries = queries
         self._grow = grow
         self._may_lose = may_lose
 
-    async def make(self, action: Action, views: Views) -> Outcome:
+    async def make(self, action: Action, layout: Layout) -> Outcome:
         """Perform one action. The driver verifies it on all members.
 
-        :param views: the views from which the action was planned.
-        :raises BadRpc: a call failed on a member.
-        :raises UnreachableError: a call got no answer.
+        :param layout: the newest observation.
+        :raises BadRpc: a script failed on a member.
+        :raises UnreachableError: a member did not respond to a call.
         """
-        member = views.get(str(action.observer))
-        if not member or not all(map(self._members.answers, {member.observer, action.node} & views.keys())):
-            return Failed(f"{action.observer} or {action.node} gives no answer any more")
-        return await (self._prune if action.kind == PRUNE else self._join)(action.node, member, views)
+        member = layout.inside.get(str(action.observer))
+        if not member or not all(map(self._members.answers, {member.observer, action.node} & layout.views.keys())):
+            return Failed(f"{action.observer} or {action.node} no longer responds")
+        return await (self._prune if action.kind == PRUNE else self._connect)(action.node, member, layout)
 
-    async def _join(self, node: str, member: RabbitView, views: Views) -> Outcome:
-        joins = member.observer not in views[node].peers
-        members = _running(member, views)
-        problem = await self._forget_others(node, member, views) if joins and member.store != KHEPRI else None
-        problem = problem or (await self._join_cluster(node, member, members) if joins else None)
-        if problem:
-            return problem
-        await self._members.call(member.observer, add_replicas_call(node, members, self._grow), _CHANGE)
-        if await poll_until(partial(self._has_replicas, node, member.observer), _REPLICAS):
+    async def _connect(self, node: str, member: RabbitView, layout: Layout) -> Outcome:
+        joins = node not in layout.inside
+        if joins:
+            problem = await self._forget_other_emptied(node, member, layout)
+            problem = problem or await self._join_cluster(node, member, layout)
+            if problem:
+                return problem
+        running = layout.running | {node}
+        await self._run(member.observer, ADD_REPLICAS, node, running, store=Atom(member.store), grow=self._grow)
+
+        async def has_replicas() -> bool:
+            status = await self._queries.replica_status(member, running, {node})
+            return not status.lacking and all(one.node != node for one in status.problems)
+
+        if await poll_until(has_replicas, _REPLICAS):
             return Done()
-        return Pending("some queues or streams have no copy on it yet", "copies are made", is_change=joins)
+        return Pending("some queues or streams have no working replica on it yet", "replicating", is_change=joins)
 
-    async def _join_cluster(self, node: str, member: RabbitView, members: Collection[str]) -> Optional[_Problem]:
-        # A node resets itself even if the member that it should join does not run.
-        await self._members.view(Node(member.observer))
-        # Even if the node is not listed: an interrupted run may have left its replicas behind.
-        problem = await self._remove_replicas(node, member, members)
+    async def _join_cluster(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
+        # RabbitMQ resets the node even if the member that it should join does not run.
+        if (await self._view(member.observer)).state != RUNNING:
+            return Failed(f"RabbitMQ no longer runs on {member.observer}")
+        # Also for a node that the members do not list: an interrupted run may have left its replicas behind.
+        problem = await self._remove_replicas(node, member, layout)
         if problem:
             return problem
-        is_still_listed = node in member.peers and member.store != KHEPRI
-        answer = await self._members.call(node, join_call(member.observer, members, is_still_listed, _WAIT), _CHANGE)
-        return _not_done(join_problem(answer), answer)
+        result = await self._run(
+            node,
+            JOIN,
+            node,
+            layout.running,
+            seed=Atom(member.observer),
+            is_listed=node in member.peers and member.store != KHEPRI,
+            digest=layout.views[node].digest,
+            timeout=_WAIT,
+        )
+        return problem_in(result, node)
 
-    async def _remove_replicas(self, node: str, member: RabbitView, members: Collection[str]) -> Optional[_Problem]:
+    async def _remove_replicas(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
         """Remove from their queues the replicas that a node has lost."""
-        answer = await self._members.call(member.observer, remove_replicas_call(node, members, member.store), _CHANGE)
-        return _not_done(remove_replicas_problem(answer), answer)
+        store = Atom(member.store)
+        result = await self._run(member.observer, REMOVE_REPLICAS, node, layout.running, store=store, timeout=_WAIT)
+        return problem_in(result, member.observer)
 
-    async def _has_replicas(self, node: str, member: str) -> bool:
-        return not replica_status_in(
-            await self._members.call(member, replica_status_call(frozenset({node}), self._grow))
-        ).lacking
+    async def _forget_other_emptied(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
+        """Forget all other members that lost their disks, because Mnesia would confuse the node with them."""
+        for other in sorted(layout.emptied - {node}) if member.store != KHEPRI else ():
+            problem = await self._forget_emptied(other, member, layout)
+            if problem:
+                return replace(
+                    problem, reason=f"{other} lost its disk and must be forgotten first, but {problem.reason}"
+                )
+        return None
 
-    async def _prune(self, node: str, member: RabbitView, views: Views) -> Outcome:
-        lost = at_risk_in(await self._members.call(member.observer, at_risk_call(node)))
-        refused = self._refused(lost)
-        if refused:
-            return refused
-        members = _running(member, views)
-        call = forget_call(node, members, member.store, node in views, lost, _WAIT)
-        answer = await self._members.call(member.observer, call, _CHANGE)
-        problem = _not_done(forget_problem(answer), answer)
+    async def _forget_emptied(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
+        view = await self._view(node)
+        if view.state != RUNNING or view.peers:
+            return Failed("it has stopped or joined a cluster since it was read")
+        if view.data:
+            return Failed("it has received messages since. Consume them or move them to the cluster")
+        problem = self._unaccepted(await self._queries.at_risk(member, layout.running, node, is_emptied=True))
+        problem = problem or await self._remove_replicas(node, member, layout)
         if problem:
             return problem
-        await self._members.call(member.observer, clear_pending_replicas_call(node, members), _CHANGE)
+        result = await self._run(member.observer, FORGET_EMPTIED, node, layout.running)
+        return None if is_already_forgotten(result) else problem_in(result, member.observer)
+
+    async def _prune(self, node: str, member: RabbitView, layout: Layout) -> Outcome:
+        lost = await self._queries.at_risk(member, layout.running, node)
+        problem = self._unaccepted(lost)
+        if problem:
+            return problem
+        result = await self._run(
+            member.observer,
+            FORGET,
+            node,
+            layout.running,
+            store=Atom(member.store),
+            is_running=node in layout.views,
+            accepted_loss=[queue.encode() for queue in lost],
+            timeout=_WAIT,
+        )
+        problem = None if is_already_forgotten(result) else problem_in(result, member.observer)
+        if problem:
+            return problem
+        await self._run(member.observer, CLEAR_PENDING_REPLICAS, node, layout.running - {node})
         return Done()
 
-    def _refused(self, lost: Collection[str]) -> Optional[Failed]:
-        refused = [one for one in lost if not self._may_lose(one)]
-        return Failed(lost_problem(refused)) if refused else None
+    def _unaccepted(self, lost: Sequence[str]) -> Optional[Problem]:
+        unaccepted = [queue for queue in lost if not self._may_lose(queue)]
+        return would_be_lost(unaccepted) if unaccepted else None
 
-    async def _forget_others(self, node: str, member: RabbitView, views: Views) -> Optional[_Problem]:
-        """Forget all other members that lost their disks, because Mnesia would confuse the node with them."""
-        lost = emptied(views, member)
-        for one in sorted(lost - {node}):
-            problem = await self._forget_emptied(one, member, _running(member, views), lost)
-            if problem:
-                return replace(problem, reason=f"{one} lost its disk too, and cannot be forgotten: {problem.reason}")
-        return None
+    async def _view(self, node: str) -> RabbitView:
+        return cast(RabbitView, await self._members.view(Node(node)))
 
-    async def _forget_emptied(
-        self, node: str, member: RabbitView, members: Collection[str], lost: frozenset[str]
-    ) -> Optional[_Problem]:
-        view = cast(RabbitView, await self._members.view(Node(node)))
-        if view.peers or view.data:
-            return Failed("by now it lists other members, or has data")
-        refused = self._refused(at_risk_in(await self._members.call(member.observer, at_risk_call(node, lost))))
-        problem = refused or await self._remove_replicas(node, member, members)
-        if problem:
-            return problem
-        answer = await self._members.call(member.observer, forget_emptied_call(node, members), _CHANGE)
-        return _not_done(join_problem(answer), answer)
-
-
-def _running(member: RabbitView, views: Views) -> AbstractSet[str]:
-    """Return the members of this member's cluster that responded, including itself."""
-    return (member.peers | {member.observer}) & views.keys()
-
-
-def _not_done(problem: Optional[str], answer: object) -> Optional[_Problem]:
-    if not problem:
-        return None
-    return Unknown(problem) if is_undecided(answer) else Failed(problem)
+    async def _run(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
+        """Run a script that changes ``node`` on the broker ``on``, with ``members`` locked against other changes."""
+        call = script_call(script, "the change", node=Atom(node), members=members, **inputs)
+        return await self._members.call(on, call, _CHANGE)

@@ -1,86 +1,100 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds and parses the queries about other members: whether a node is down, what would be lost with it, and which
-members lack replicas. No I/O."""
+"""Queries a member about its cluster. The queries change nothing, and raise ``UnreachableError`` if they fail."""
 
 from __future__ import annotations
 
-from typing import Any, Optional
+from typing import AbstractSet, Any, Mapping, Optional
 
 from ..._erldist.calls import RemoteCall
-from ..._erldist.terms import Atom, charlist, parse_node_names
+from ..._erldist.errors import BadRpc
+from ..._erldist.terms import Atom, charlist
 from ..._model.errors import UnreachableError
-from .generated_scripts import AT_RISK, PROBE_NODE, REPLICA_STATUS
-from .replies import ReplicaStatus, text_in
-from .script_parts import atoms, script_call
+from ..common.beam.members import BeamMembers
+from .generated_scripts import AT_RISK, CLUSTER_DEFINITIONS, PROBE_NODE, PROVE_QUORUM, REPLICA_STATUS
+from .replies import (
+    Definition,
+    RabbitView,
+    ReplicaStatus,
+    definitions_in,
+    queues_in,
+    replica_status_in,
+    with_proof,
+)
+from .script_parts import failure_text, milliseconds, script_call
 
-GONE = "gone"
+HOST_TIMEOUT = 2.0
+"""Seconds for the host of an unresponsive member to accept or refuse a connection."""
+_RECHECK = 2.0
+"""Seconds after which ``scripts/shared/replica_states.erl`` checks a faulty replica again."""
 
 
-def boolean(value: bool) -> Atom:
-    return Atom("true" if value else "false")
+class ClusterQueries:
+    """In each query, ``member`` is the node that is queried, and ``running`` are the members that respond.
+
+    :param config: the driver's config.
+    """
+
+    def __init__(self, members: BeamMembers, config: Mapping[str, Any]) -> None:
+        self._members = members
+        self._config = config
+
+    async def prove_quorum(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
+        """Return the member's view with the peers that it can call now."""
+        seconds = self._config["timeout"]
+        inputs = {"nodes": running, "store": Atom(member.store), "timeout": milliseconds(seconds)}
+        call = script_call(PROVE_QUORUM, "the quorum check", **inputs)
+        return with_proof(member, await self._call(member, call, seconds))
+
+    async def definitions(self, member: RabbitView) -> frozenset[Definition]:
+        return definitions_in(await self._call(member, script_call(CLUSTER_DEFINITIONS, "the query for definitions")))
+
+    async def at_risk(
+        self, member: RabbitView, running: AbstractSet[str], node: str, is_emptied: bool = False
+    ) -> tuple[str, ...]:
+        """Return the queues and streams that would lose their last replica or their quorum with a node.
+
+        :param is_emptied: the node has already lost its replicas, and will rejoin.
+        """
+        call = script_call(
+            AT_RISK, "the query for queues at risk", node=Atom(node), members=running, is_emptied=is_emptied
+        )
+        return queues_in(await self._call(member, call, _RECHECK))
+
+    async def replica_status(
+        self, member: RabbitView, running: AbstractSet[str], nodes: AbstractSet[str]
+    ) -> ReplicaStatus:
+        """Return which of ``nodes`` need replicas, and which replicas cannot vote."""
+        inputs = {"nodes": nodes, "members": running, "store": Atom(member.store), "grow": self._config["grow"]}
+        call = script_call(REPLICA_STATUS, "the query for replicas", **inputs)
+        return replica_status_in(await self._call(member, call, _RECHECK))
+
+    async def is_gone(self, member: RabbitView, node: str) -> bool:
+        """Return True if the node's host reports to the member that no such node runs there."""
+        call = probe_call(node, self._config["port"], self._config["epmd_port"], HOST_TIMEOUT)
+        return bool(await self._call(member, call, 2 * HOST_TIMEOUT) == "gone")
+
+    async def _call(self, member: RabbitView, call: RemoteCall, extra: float = 0.0) -> Any:
+        try:
+            return await self._members.call(member.observer, call, extra)
+        except BadRpc as error:
+            raise UnreachableError(failure_text(error)) from None
 
 
-def is_gone_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:
+def probe_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -> RemoteCall:
     """Build the call in which a member probes the host of a node to find out whether the node still runs.
 
     :param port: the port on which all nodes listen, None if epmd knows it.
-    :param seconds: for each answer of the host.
+    :param seconds: for each response of the host.
     """
     base, _at, host = node.partition("@")
     return script_call(
         PROBE_NODE,
+        "the probe of a host",
         host=charlist(host),
         base_name=base.encode(),
         port=port or Atom("epmd"),
         epmd_port=epmd_port,
-        timeout=int(seconds * 1000),
+        timeout=milliseconds(seconds),
     )
-
-
-def at_risk_call(node: str, emptied: frozenset[str] = frozenset()) -> RemoteCall:
-    """Build the query for the queues and streams that would lose their last replica or their quorum with a node.
-
-    :param emptied: the nodes that have already lost their replicas and will rejoin.
-    """
-    return script_call(AT_RISK, node=Atom(node), emptied_nodes=atoms(emptied))
-
-
-def at_risk_in(answer: Any) -> tuple[str, ...]:
-    """Parse the reply to :func:`at_risk_call` into names such as ``queue:shop/orders``.
-
-    :raises UnreachableError: the answer has an unexpected shape.
-    """
-    if not isinstance(answer, list) or not all(isinstance(one, tuple) and len(one) == 3 for one in answer):
-        raise UnreachableError("its list of what nobody else has is malformed")
-    return tuple(f"{text_in(kind)}:{text_in(host)}/{text_in(name)}" for kind, host, name in answer)
-
-
-def replica_status_call(nodes: frozenset[str], grow: bool) -> RemoteCall:
-    """Build the query for the nodes that need replicas, and for the quorum queues and streams without a quorum.
-
-    :param grow: the nodes need a replica of every queue and stream, not only of those that they had.
-    """
-    return script_call(REPLICA_STATUS, nodes=atoms(nodes), grow=boolean(grow))
-
-
-def replica_status_in(answer: Any) -> ReplicaStatus:
-    """Parse the reply to :func:`replica_status_call`.
-
-    :raises UnreachableError: the answer has an unexpected shape.
-    """
-    if not isinstance(answer, tuple) or len(answer) != 4 or not isinstance(answer[1], int):
-        raise UnreachableError("what it says of its quorum queues is malformed")
-    lacking, stuck, named, counts = answer
-    if not isinstance(named, list) or not all(isinstance(one, tuple) and len(one) == 2 for one in named):
-        raise UnreachableError("its list of quorum queues is malformed")
-    if not isinstance(counts, list) or not all(map(_is_count, counts)):
-        raise UnreachableError("its counts of replicas are malformed")
-    held = {str(node): {"queues": queues, "streams": streams} for node, queues, streams in counts}
-    names = tuple(f"{text_in(host)}/{text_in(name)}" for host, name in named)
-    return ReplicaStatus(parse_node_names(lacking, "its list of members without copies"), stuck, names, held)
-
-
-def _is_count(term: Any) -> bool:
-    return isinstance(term, tuple) and len(term) == 3 and all(isinstance(number, int) for number in term[1:])

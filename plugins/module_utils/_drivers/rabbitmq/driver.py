@@ -8,13 +8,14 @@ The driver connects to all members as a hidden Erlang node. It uses neither the 
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import dataclass
 from functools import partial
 from typing import Callable, Sequence, Union, cast
 
 from ..._erldist.errors import BadRpc
 from ..._model.nodes import Node
-from ..._model.observation import Observation
+from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
 from ..._rules.tables.holds_data import DataTableRules
@@ -26,8 +27,10 @@ from ..common.beam.table_systems import RABBITMQ
 from ..common.member_lists import Member, MemberReport
 from ..table_driver import Step, TableDriver
 from .changes import Changes
+from .cluster_queries import ClusterQueries
 from .observe import ClusterObserver
-from .replies import RabbitView
+from .replies import RUNNING, RabbitView
+from .script_parts import failure_text
 from .view import RabbitQuery
 
 OPTIONS = DriverOptions(
@@ -61,47 +64,38 @@ class RabbitDriver(TableDriver[RabbitReport]):
             replicated="queues",
         )
         super().__init__(rules, config["timeout"])
-        self._beam = BeamMembers(
-            config, ConnectionOpener(topology), partial(RabbitQuery, config["timeout"], config["grow"])
-        )
+        self._beam = BeamMembers(config, ConnectionOpener(topology), partial(RabbitQuery, config["timeout"]))
         self.phases = self._beam.phases
-        self._observer = ClusterObserver(self._beam, topology)
-        self._changes = Changes(self._beam, config["grow"], rules.accepts_loss_of)
+        queries = ClusterQueries(self._beam, config)
+        self._observer = ClusterObserver(queries, topology, self.phases)
+        self._changes = Changes(self._beam, queries, config["grow"], rules.accepts_loss_of)
 
     async def read_member(self, node: Node) -> RabbitReport:
         view = cast(RabbitView, await self._beam.read(node))
-        members = tuple(Member(name, name) for name in sorted({node.name, *view.peers}))
-        return RabbitReport(node.name, members, view=view)
+        members = sorted(view.members) if view.state == RUNNING else ()
+        return RabbitReport(node.name, tuple(Member(name, name) for name in members), view=view)
 
     async def apply(self, step: Step) -> Outcome:
-        return await self._changes.make(step.action, self._observer.views)
+        layout = self._observer.layout
+        return await self._changes.make(step.action, layout) if layout else Failed("no member responds")
 
     def classify(self, error: Exception) -> Union[Failed, Unknown]:
-        return Failed(error.reason) if isinstance(error, BadRpc) else Unknown(str(error))
+        return Failed(failure_text(error)) if isinstance(error, BadRpc) else Unknown(str(error))
 
     def connection_key(self, node: Node) -> str:
         return node.name
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         """Build the table by RabbitMQ's own evidence: names are ids, and a member is dead only if its host says so."""
-        names = self._beam.set_desired(desired)
-        await self._prepare(desired, names)
-        reports, unreachable = await self.read_all(desired)
-        listed = frozenset().union(*(report.ids for report in reports.values())) - names
-        undesired = [Node(name) for name in sorted(listed) if in_scope(name)]
-        most = max_undesired_queries(len(desired))
-        await self._prepare(undesired[:most], names)
-        more_reports, more_unreachable = await self.read_all(undesired[:most])
-        reports.update(more_reports)
-        unreachable.update({**more_unreachable, **{node.name: NOT_QUERIED for node in undesired[most:]}})
+        reports, failures = await self._read_with_peers(desired, in_scope)
         self._beam.keep_only(reports.keys())
-
         views = {name: report.view for name, report in reports.items()}
-        observation = await self._observer.complete(Observation(views, unreachable), desired)
+        observation = await self._observer.complete(views, failures, frozenset(node.name for node in desired))
+        nodes = {node.name: node for node in desired}
         entries = observation.member_table.entries if observation.member_table else ()
         self.store_reports(
             [Member(entry.id, entry.name) for entry in entries],
-            {node.name: (node, reports[node.name]) for node in (*desired, *undesired) if node.name in reports},
+            {name: (nodes.get(name, Node(name)), reports[name]) for name in observation.views},
         )
         return observation
 
@@ -112,5 +106,30 @@ class RabbitDriver(TableDriver[RabbitReport]):
     async def close(self) -> None:
         await self._beam.close()
 
-    async def _prepare(self, nodes: Sequence[Node], desired: frozenset[str]) -> None:
-        await self._beam.prepare([node for node in nodes if not self.has_timed_out(node)], desired)
+    async def _read_with_peers(
+        self, desired: Sequence[Node], in_scope: Callable[[str], bool]
+    ) -> tuple[dict[str, RabbitReport], dict[str, Unreachable]]:
+        """Read the desired nodes, and each member in scope as soon as a node lists it, so that timeouts overlap."""
+        names = self._beam.set_desired(desired)
+        reports: dict[str, RabbitReport] = {}
+        failures: dict[str, Unreachable] = {}
+        undesired: list[str] = []
+
+        async def read(nodes: Sequence[Node]) -> None:
+            await self._beam.prepare([node for node in nodes if not self.has_timed_out(node)], names)
+            await asyncio.gather(*map(read_one, nodes))
+
+        async def read_one(node: Node) -> None:
+            report, failure = await self.read_all([node])
+            reports.update(report)
+            failures.update(failure)
+            listed = report[node.name].ids if report and node.name in names else frozenset()
+            new = [name for name in sorted(listed.difference(names, undesired)) if in_scope(name)]
+            room = max(0, max_undesired_queries(len(desired)) - len(undesired))
+            undesired.extend(new)
+            failures.update(dict.fromkeys(new[room:], NOT_QUERIED))
+            if new[:room]:
+                await read([Node(name) for name in new[:room]])
+
+        await read(desired)
+        return reports, failures

@@ -8,36 +8,38 @@ from __future__ import annotations
 _SHARED = r"""
 F@add_pending_replicas = fun ([]) -> ok; (New) -> F@save_pending_replicas(lists:usort(New ++ F@pending_replicas())) end,
 
+F@all_queues = fun () -> Queues = case erlang:function_exported(rabbit_db_queue, get_all_durable, 0) of true ->
+rabbit_db_queue:get_all_durable() ++ rabbit_db_queue:get_all(); false -> lists:flatmap(fun rabbit_amqqueue:list_down/1,
+rabbit_vhost:list_names()) ++ rabbit_amqqueue:list() end, maps:values(maps:from_list([{amqqueue:get_name(Queue), Queue}
+|| Queue <- Queues])) end,
+
 F@begin_maintenance = fun (Node, Timeout) -> DrainResult = F@drain(Node, Timeout), ClientPlugins = [rabbitmq_shovel,
 rabbitmq_federation, rabbitmq_exchange_federation, rabbitmq_queue_federation, rabbitmq_tracing], Applications =
 F@list_or_empty(rpc:call(Node, application, which_applications, [], Timeout)), Plugins = [Name || {Name, _, _} <-
 Applications, lists:member(Name, ClientPlugins)], Plugins =:= [] orelse rpc:call(Node, rabbit, stop_apps, [Plugins],
 Timeout), #{drain_result => DrainResult, stopped_plugins => Plugins} end,
 
-F@can_list_down_queues = fun () -> erlang:function_exported(rabbit_amqqueue, list_down, 1) end,
+F@canonical = fun F@canonical(Map) when is_map(Map) -> F@canonical(maps:to_list(Map)); F@canonical([First | _] = String)
+when is_integer(First) -> String; F@canonical(List) when is_list(List) -> lists:sort([F@canonical(Item) || Item <-
+List]); F@canonical({Key, Value}) -> {F@canonical(Key), F@canonical(Value)}; F@canonical({Key, Type, Value}) when
+is_binary(Key), is_atom(Type) -> {Key, F@canonical(Value)}; F@canonical(Atom) when is_atom(Atom) -> atom_to_binary(Atom,
+utf8); F@canonical(Other) -> Other end,
 
-F@connected_nodes = fun () -> [node() | nodes()] end,
+F@connected_members = fun (Members) -> [node() | [Node || Node <- nodes(), lists:member(Node, Members)]] end,
 
-F@count_working_replicas = fun (Queue, Missing) -> Resource = amqqueue:get_name(Queue), length([Node || Node <-
-F@replica_nodes(Queue), lists:member(Node, F@connected_nodes()), not lists:member({Node, Resource}, Missing)]) end,
+F@definition = fun (Kind, Name, Value) -> {Kind, Name, erlang:phash2(F@canonical(Value), 1 bsl 32)} end,
 
-F@definitions = fun () -> [{<<"virtual host">>, VHost, 0} || VHost <- rabbit_vhost:list_names()] ++ [{<<"user">>,
-F@field(user, User), F@hash(User)} || User <- rabbit_auth_backend_internal:list_users()] ++ [{<<"permissions of">>,
-F@qualified(F@field(user, Grant), F@field(vhost, Grant)), F@hash(Grant)} || Grant <-
-rabbit_auth_backend_internal:list_permissions()] ++ [{<<"topic permissions of">>, F@qualified(F@qualified(F@field(user,
-Grant), F@field(exchange, Grant)), F@field(vhost, Grant)), F@hash(Grant)} || Grant <-
-rabbit_auth_backend_internal:list_topic_permissions()] ++ [{<<"policy">>, F@qualified(F@field(name, Policy),
-F@field(vhost, Policy)), F@hash(Policy)} || Policy <- rabbit_policy:list()] ++ [{F@field(component, Parameter),
-F@qualified(F@field(name, Parameter), F@field(vhost, Parameter)), F@hash(Parameter)} || Parameter <-
-rabbit_runtime_parameters:list()] ++ [{<<"exchange">>, F@qualified(Name, VHost), F@hash([{Index, element(Index,
-Exchange)} || Index <- [3, 4, 5, 6, 7]])} || Exchange <- rabbit_exchange:list(), {resource, VHost, _, Name} <-
-[element(2, Exchange)], Name =/= <<>>, binary:longest_common_prefix([Name, <<"amq.">>]) < 4] end,
+F@definitions = fun () -> F@virtual_host_definitions() ++ F@user_definitions() ++ F@parameter_definitions() ++
+F@topology_definitions() end,
+
+F@definitions_digest = fun (Definitions) -> erlang:phash2(lists:sort(Definitions), 1 bsl 32) end,
+
+F@delete_stream_replica = fun (Stream, Node) -> rabbit_stream_coordinator:delete_replica(maps:get(name,
+amqqueue:get_type_state(Stream)), Node) end,
 
 F@disconnect_clients = fun (Node, #{drain_result := DrainResult}, Timeout) -> [rpc:call(Node, ranch, suspend_listener,
 [Listener], Timeout) || Listener <- F@listeners(Node, Timeout)], case F@kill_connections(Node, Timeout, 200) of ok ->
 DrainResult =:= ok orelse F@drain(Node, Timeout), ok; Error -> Error end end,
-
-F@down_queues = fun (VHosts) -> [Queue || VHost <- VHosts, Queue <- rabbit_amqqueue:list_down(VHost)] end,
 
 F@drain = fun (Node, Timeout) -> rpc:call(Node, rabbit_maintenance, drain, [], Timeout) end,
 
@@ -47,24 +49,30 @@ Plugins =:= [] orelse rpc:call(Node, rabbit, start_apps, [Plugins], Timeout) end
 
 F@field = fun (Key, Properties) -> proplists:get_value(Key, Properties) end,
 
-F@find_quorum_queue = fun (VHost, Name) -> case rabbit_amqqueue:lookup({resource, VHost, queue, Name}) of {ok, Queue} ->
-[Queue || F@is_quorum_queue(Queue)]; _ -> [] end end,
+F@find_queue = fun (VHost, Name) -> [Queue || {ok, Queue} <- [rabbit_amqqueue:lookup({resource, VHost, queue, Name})]]
+end,
+
+F@find_quorum_queue = fun (VHost, Name) -> [Queue || Queue <- F@find_queue(VHost, Name), F@is_quorum_queue(Queue)] end,
 
 F@has_db_cluster = fun () -> erlang:function_exported(rabbit_db_cluster, join, 2) end,
 
-F@has_quorum = fun (Queue, Missing) -> 2 * F@count_working_replicas(Queue, Missing) > length(F@replica_nodes(Queue))
-end,
+F@has_quorum = fun (Queue, Survey) -> Counted = [Node || Node <- F@replica_nodes(Queue), F@replica_problem(Node, Queue,
+Survey) =/= learner], 2 * length(F@voters(Queue, Survey)) > length(Counted) end,
+
+F@has_quorum_without = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, Survey) -- [Node]) >
+length(F@replica_nodes(Queue)) end,
 
 F@has_replica_on = fun (Node, Queue) -> lists:member(Node, F@replica_nodes(Queue)) end,
 
-F@hash = fun (Properties) -> erlang:phash2(lists:sort([{Key, F@sort_if_list(Value)} || {Key, Value} <- Properties]))
-end,
+F@is_idle = fun (Queue) -> Pid = amqqueue:get_pid(Queue), try F@replica_nodes(Queue) =:= [node()] andalso case
+{F@is_quorum_queue(Queue), F@is_stream(Queue)} of {true, _} -> F@is_idle_quorum_queue(Pid); {_, true} -> element(1,
+maps:get(node(), osiris_writer:query_replication_state(Pid))) =:= -1; _ -> lists:sort(rabbit_amqqueue:info(Queue,
+[consumers, messages])) =:= [{consumers, 0}, {messages, 0}] end catch _:_ -> false end end,
 
-F@is_at_risk = fun (Queue, Node, EmptiedNodes) -> Replicas = F@replica_nodes(Queue), Running = [Replica || Replica <-
-Replicas, lists:member(Replica, F@connected_nodes() -- EmptiedNodes)], ReturningVotes = case lists:member(Node,
-EmptiedNodes) of true -> 1; false -> 0 end, lists:member(Node, Replicas) andalso amqqueue:get_exclusive_owner(Queue) =:=
-none andalso (Running -- [Node] =:= [] orelse F@needs_majority(Queue) andalso 2 * length(Running) + ReturningVotes =<
-length(Replicas)) end,
+F@is_idle_quorum_queue = fun ({RaName, Node} = Server) -> case ra:members({local, Server}, 1000) of {ok, [Server], _} ->
+lists:all(fun(Count) -> ra:consistent_query(Server, {rabbit_fifo, Count, []}, 1000) =:= {ok, 0, Server} end,
+[query_messages_total, query_consumer_count]); {ok, _, _} -> true; _ -> rpc:call(Node, ra_directory, uid_of,
+[quorum_queues, RaName], 1000) =:= undefined end end,
 
 F@is_quorum_queue = fun (Queue) -> amqqueue:get_type(Queue) =:= rabbit_quorum_queue end,
 
@@ -82,11 +90,22 @@ F@list_or_empty = fun ([_ | _] = List) -> List; (_) -> [] end,
 F@listeners = fun (Node, Timeout) -> case rpc:call(Node, ranch, info, [], Timeout) of #{} = Listeners ->
 maps:keys(Listeners); _ -> [] end end,
 
-F@local_data = fun () -> VHosts = rabbit_vhost:list_names(), Down = case F@can_list_down_queues() of true ->
-[amqqueue:get_name(Queue) || Queue <- F@down_queues(VHosts)]; false -> [] end, [{<<"queue">>, Name} || {resource, _, _,
-Name} <- rabbit_amqqueue:list_names() ++ Down] ++ [{<<"virtual host that is down:">>, VHost} || VHost <- VHosts, not
-rabbit_vhost_sup_sup:is_vhost_alive(VHost)] ++ [{<<"binding">>, element(3, Binding)} || VHost <- VHosts, Binding <-
-rabbit_binding:list(VHost), element(4, element(2, Binding)) =/= <<>>] end,
+F@local_data = fun () -> [{Kind, F@qualified(Name, VHost)} || Queue <- F@all_queues(), not F@is_idle(Queue), {Kind,
+VHost, Name} <- [F@queue_label(Queue)]] ++ [{<<"stopped virtual host">>, VHost} || VHost <- rabbit_vhost:list_names(),
+not rabbit_vhost_sup_sup:is_vhost_alive(VHost)] end,
+
+F@local_problem = fun (_, unknown) -> unknown; (Queue, {Registered, States, Streams}) -> case {F@is_stream(Queue),
+amqqueue:get_pid(Queue)} of {true, _} -> StreamId = unicode:characters_to_binary(maps:get(name,
+amqqueue:get_type_state(Queue))), case is_map_key(StreamId, Streams) of true -> none; false -> stopped end; {false,
+{RaName, _}} when is_map_key(RaName, Registered) -> case maps:get(RaName, States, stopped) of State when State =:=
+promotable; State =:= non_voter -> learner; State when State =:= stopped; State =:= recover; State =:= recovered ->
+stopped; _ -> none end; {false, _} -> missing end end,
+
+F@local_replicas = fun (Nodes) -> Combine = fun ({ok, Registered}, {ok, {_, States}}, {ok, Streams}) ->
+{maps:from_list(Registered), States, maps:from_list([{unicode:characters_to_binary(Id), Pid} || {Id, Pid, _, _} <-
+Streams, is_pid(Pid)])}; (_, _, _) -> unknown end, lists:zipwith3(Combine, erpc:multicall(Nodes, ra_directory,
+list_registered, [quorum_queues], 2000), erpc:multicall(Nodes, rabbit_quorum_queue, all_replica_states, [], 2000),
+erpc:multicall(Nodes, supervisor, which_children, [osiris_server_sup], 2000)) end,
 
 F@members = fun (Store) -> case Store of mnesia -> mnesia:system_info(db_nodes); khepri -> rabbit_nodes:list_members()
 end end,
@@ -94,53 +113,99 @@ end end,
 F@mirror_nodes = fun (Queue) -> case erlang:function_exported(amqqueue, get_sync_slave_pids, 1) of true -> try
 [node(Pid) || Pid <- amqqueue:get_sync_slave_pids(Queue)] catch _:_ -> [] end; false -> [] end end,
 
-F@missing_replicas = fun () -> case F@unregistered_replicas() of [] -> []; Before -> timer:sleep(2000), After =
-F@unregistered_replicas(), [Replica || Replica <- Before, lists:member(Replica, After)] end end,
-
 F@needs_majority = fun (Queue) -> F@is_quorum_queue(Queue) orelse F@is_stream(Queue) end,
 
-F@others_hold_all_messages = fun (Node, Queue, Missing) -> 2 * F@count_working_replicas(Queue, [{Node,
-amqqueue:get_name(Queue)} | Missing]) >= length(F@replica_nodes(Queue)) end,
+F@others_hold_all_messages = fun (Node, Queue, Survey) -> 2 * length(F@voters(Queue, Survey) -- [Node]) >=
+length(F@replica_nodes(Queue)) end,
+
+F@parameter_definitions = fun () -> Internal = [internal_cluster_id, imported_definition_hash_value,
+selfheal_cluster_copies], [F@definition(<<"policy">>, F@qualified(F@field(name, Policy), F@field(vhost, Policy)),
+Policy) || Policy <- rabbit_policy:list()] ++ [F@definition(F@field(component, One), F@qualified(F@field(name, One),
+F@field(vhost, One)), F@field(value, One)) || One <- rabbit_runtime_parameters:list()] ++
+[F@definition(<<"global parameter">>, F@canonical(F@field(name, One)), F@field(value, One)) || One <-
+rabbit_runtime_parameters:list_global(), not lists:member(F@field(name, One), Internal)] end,
 
 F@pending_replicas = fun () -> case rabbit_runtime_parameters:value_global(selfheal_cluster_copies) of not_found -> [];
 Pending -> Pending end end,
 
-F@poll = fun F@poll(Condition, Deadline) -> Condition() orelse erlang:monotonic_time(second) < Deadline andalso begin
-timer:sleep(200), F@poll(Condition, Deadline) end end,
+F@poll = fun F@poll(Condition, Deadline) -> Condition() orelse erlang:monotonic_time(millisecond) < Deadline andalso
+begin timer:sleep(200), F@poll(Condition, Deadline) end end,
 
 F@qualified = fun (Name, Scope) -> <<Name/binary, " in ", Scope/binary>> end,
 
 F@queue_label = fun (Queue) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), case F@is_stream(Queue) of true ->
 {<<"stream">>, VHost, Name}; false -> {<<"queue">>, VHost, Name} end end,
 
-F@queues_at_risk = fun (Node, EmptiedNodes) -> Down = case F@can_list_down_queues() of true ->
-F@down_queues(rabbit_vhost:list_names()); false -> [] end, lists:usort([F@queue_label(Queue) || Queue <-
-rabbit_amqqueue:list() ++ Down, F@is_at_risk(Queue, Node, EmptiedNodes)]) end,
+F@queue_properties = fun (Queue) -> [{type, amqqueue:get_type(Queue)}, {durable, amqqueue:is_durable(Queue)},
+{auto_delete, amqqueue:is_auto_delete(Queue)}, {exclusive, amqqueue:get_exclusive_owner(Queue) =/= none}, {arguments,
+lists:keydelete(<<"x-queue-type">>, 1, amqqueue:get_arguments(Queue))}] end,
 
-F@quorum_queues = fun () -> [Queue || Queue <- rabbit_amqqueue:list(), F@is_quorum_queue(Queue)] end,
+F@queues_at_risk = fun (Node, IsEmptied, Survey) -> lists:usort([F@queue_label(Queue) || Queue <- F@all_queues(),
+lists:member(Node, F@replica_nodes(Queue)), amqqueue:get_exclusive_owner(Queue) =:= none, not F@survives(Queue, Node,
+IsEmptied, Survey)]) end,
+
+F@quorum_queues = fun () -> [Queue || Queue <- F@all_queues(), F@is_quorum_queue(Queue)] end,
+
+F@remove_from_raft_group = fun (Node, [{RaName, _} | _] = Servers) -> F@wait_until(fun() -> case ra:members(Servers) of
+{ok, Current, Leader} -> not lists:member({RaName, Node}, Current) orelse element(1, ra:remove_member(Leader, {RaName,
+Node})) =:= ok; _ -> false end end) end,
 
 F@replica_nodes = fun (Queue) -> case amqqueue:get_type_state(Queue) of #{nodes := Nodes} when is_map(Nodes) ->
 maps:keys(Nodes); #{nodes := Nodes} -> Nodes; _ -> [amqqueue:qnode(Queue) | F@mirror_nodes(Queue)] end end,
+
+F@replica_problem = fun (Node, Queue, #{problems := Problems}) -> maps:get({Node, amqqueue:get_name(Queue)}, Problems,
+none) end,
+
+F@replica_problems = fun (Nodes) -> case [Queue || Queue <- F@all_queues(), F@needs_majority(Queue)] of [] -> #{};
+Queues -> Local = maps:from_list(lists:zip(Nodes, F@local_replicas(Nodes))), maps:from_list([{{Node,
+amqqueue:get_name(Queue)}, Problem} || Queue <- Queues, Node <- F@replica_nodes(Queue), is_map_key(Node, Local), Problem
+<- [F@local_problem(Queue, maps:get(Node, Local))], Problem =/= none]) end end,
 
 F@save_pending_replicas = fun ([]) -> rabbit_runtime_parameters:clear_global(selfheal_cluster_copies,
 <<"selfheal.cluster">>); (Pending) -> rabbit_runtime_parameters:set_global(selfheal_cluster_copies, Pending,
 <<"selfheal.cluster">>) end,
 
-F@sort_if_list = fun (Value) when is_list(Value) -> lists:sort(Value); (Value) -> Value end,
-
 F@stream_coordinators = fun (Members, Node) -> [{rabbit_stream_coordinator, Member} || Member <- Members, Member =/=
 Node, is_pid(rpc:call(Member, erlang, whereis, [rabbit_stream_coordinator], 5000))] end,
 
-F@unregistered_replicas = fun () -> Nodes = F@connected_nodes(), Replies = erpc:multicall(Nodes, ra_directory,
-list_registered, [quorum_queues], 1000), ServersByNode = maps:from_list([{Node, maps:from_list(Servers)} || {Node, {ok,
-Servers}} <- lists:zip(Nodes, Replies)]), [{Node, amqqueue:get_name(Queue)} || Queue <- F@quorum_queues(), {RaName, _}
-<- [amqqueue:get_pid(Queue)], Node <- F@replica_nodes(Queue), {ok, Servers} <- [maps:find(Node, ServersByNode)], not
-is_map_key(RaName, Servers)] end,
+F@survey_replicas = fun (Members) -> Nodes = F@connected_members(Members), First = F@replica_problems(Nodes), Lasting =
+case map_size(First) of 0 -> First; _ -> timer:sleep(2000), maps:with(maps:keys(First), F@replica_problems(Nodes)) end,
+#{nodes => Nodes, problems => Lasting} end,
 
-F@wait_until = fun (Condition) -> F@poll(Condition, erlang:monotonic_time(second) + 10) end,
+F@survives = fun (Queue, Node, IsEmptied, Survey) -> Others = length(F@voters(Queue, Survey) -- [Node]), case
+{F@needs_majority(Queue), IsEmptied} of {false, _} -> Others > 0; {true, true} -> F@others_hold_all_messages(Node,
+Queue, Survey); {true, false} -> F@has_quorum(Queue, Survey) andalso 2 * Others > length(F@replica_nodes(Queue)) - 1 end
+end,
 
-F@with_change_lock = fun (Members, Change) -> global:trans({selfheal_cluster_change, self()}, Change,
-lists:usort([node() | Members]), 0) end,
+F@topology_definitions = fun () -> [F@definition(<<"exchange">>, F@qualified(Name, VHost), [{Index, element(Index,
+Exchange)} || Index <- [3, 4, 5, 6, 7]]) || Exchange <- rabbit_exchange:list(), {resource, VHost, _, Name} <-
+[element(2, Exchange)], Name =/= <<>>, binary:longest_common_prefix([Name, <<"amq.">>]) < 4] ++ [F@definition(Kind,
+F@qualified(Name, VHost), F@queue_properties(Queue)) || Queue <- F@all_queues(), {Kind, VHost, Name} <-
+[F@queue_label(Queue)]] ++ [F@definition(<<"binding">>, F@qualified(<<Source/binary, " -> ", Target/binary>>, VHost),
+[{kind, Kind}, {key, Key}, {arguments, Arguments}]) || VHost <- rabbit_vhost:list_names(), {binding, {resource, _, _,
+Source}, Key, {resource, _, Kind, Target}, Arguments} <- rabbit_binding:list(VHost), Source =/= <<>>] end,
+
+F@user_definitions = fun () -> [F@definition(<<"user">>, F@field(user, User), F@field(tags, User)) || User <-
+rabbit_auth_backend_internal:list_users()] ++ [F@definition(<<Limit/binary, " limit of user">>, User, Value) || {User,
+Limits} <- rabbit_auth_backend_internal:get_user_limits(), {Limit, Value} <- F@canonical(Limits)] ++
+[F@definition(<<"permissions of">>, F@qualified(F@field(user, Grant), F@field(vhost, Grant)), Grant) || Grant <-
+rabbit_auth_backend_internal:list_permissions()] ++ [F@definition(<<"topic permissions of">>,
+F@qualified(F@qualified(F@field(user, Grant), F@field(exchange, Grant)), F@field(vhost, Grant)), Grant) || Grant <-
+rabbit_auth_backend_internal:list_topic_permissions()] end,
+
+F@virtual_host_definitions = fun () -> [F@definition(<<"virtual host">>, VHost, []) || VHost <-
+rabbit_vhost:list_names()] ++ [F@definition(<<(F@canonical(Key))/binary, " of virtual host">>, vhost:get_name(VHost),
+Value) || VHost <- rabbit_vhost:all(), {Key, Value} <- maps:to_list(vhost:get_metadata(VHost)), not
+lists:member(F@canonical(Value), [<<>>, [], <<"undefined">>, <<"false">>])] end,
+
+F@voters = fun (Queue, #{nodes := Nodes} = Survey) -> [Node || Node <- F@replica_nodes(Queue), lists:member(Node,
+Nodes), not F@is_quorum_queue(Queue) orelse F@replica_problem(Node, Queue, Survey) =:= none] end,
+
+F@wait_until = fun (Condition) -> F@poll(Condition, erlang:monotonic_time(millisecond) + 10000) end,
+
+F@with_change_lock = fun (Members, Change) -> Result = try global:trans({selfheal_cluster_change, self()}, Change,
+lists:usort([node() | Members]), 0) catch _:Reason -> {failed, Reason} end, Result =:= ok orelse
+logger:warning("selfheal.cluster: a change ended with ~tP", [Result, 30]), Result end,
 """
 _FUNCTIONS = {text.split()[0]: text for text in _SHARED.split("\n\n")}
 
@@ -151,39 +216,48 @@ def _link(text: str) -> str:
 
 
 ADD_REPLICAS = _link(r"""
-F@stream_coordinators F@with_change_lock F@connected_nodes F@is_quorum_queue F@quorum_queues F@mirror_nodes
-F@replica_nodes F@unregistered_replicas F@missing_replicas F@save_pending_replicas F@pending_replicas
-F@add_pending_replicas F@find_quorum_queue F@count_working_replicas F@has_quorum F@others_hold_all_messages
-F@has_replica_on F@is_stream F@poll F@wait_until
+F@stream_coordinators F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority
+F@local_replicas F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas
+F@save_pending_replicas F@pending_replicas F@add_pending_replicas F@quorum_queues F@replica_problem F@voters
+F@has_quorum F@find_queue F@find_quorum_queue F@others_hold_all_messages F@has_replica_on F@poll F@wait_until
+F@delete_stream_replica F@members
 
 F@replace_replica = fun (Node, VHost, Name) -> rabbit_quorum_queue:delete_member(VHost, Name, Node), IsStillListed =
 lists:any(fun(Queue) -> F@has_replica_on(Node, Queue) end, F@find_quorum_queue(VHost, Name)), not IsStillListed andalso
-rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) =:= ok end, F@restore_replica = fun (Node, VHost, Name, Missing)
--> case F@find_quorum_queue(VHost, Name) of [] -> done; [Queue] -> case F@others_hold_all_messages(Node, Queue, Missing)
+rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) =:= ok end, F@restore_replica = fun (Node, VHost, Name, Survey)
+-> case F@find_quorum_queue(VHost, Name) of [] -> done; [Queue] -> case F@others_hold_all_messages(Node, Queue, Survey)
 andalso F@replace_replica(Node, VHost, Name) of true -> done; false -> pending end end end, F@restore_replicas = fun
-(Node) -> NodeName = atom_to_binary(Node, utf8), Missing = F@missing_replicas(), F@add_pending_replicas([[NodeName,
-VHost, Name] || {ReplicaNode, {resource, VHost, _, Name}} <- Missing, ReplicaNode =:= Node, Queue <-
-F@find_quorum_queue(VHost, Name), F@has_quorum(Queue, Missing)]), Restore = fun ([PendingNodeName, VHost, Name]) when
-PendingNodeName =:= NodeName -> F@restore_replica(Node, VHost, Name, Missing); (_) -> pending end, case
-F@pending_replicas() of [] -> ok; Pending -> F@save_pending_replicas([Replica || Replica <- Pending, Restore(Replica)
-=:= pending]) end end, F@grow_all = fun (Node) -> rabbit_quorum_queue:grow(Node, <<".*">>, <<".*">>, all),
-[rabbit_stream_queue:add_replica(VHost, Name, Node) || Queue <- rabbit_amqqueue:list(), F@is_stream(Queue), {resource,
-VHost, _, Name} <- [amqqueue:get_name(Queue)]] end, F@is_coordinator_member = fun (Node, Coordinators) -> case
-ra:members(Coordinators) of {ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ -> false end
-end, F@add_to_coordinator = fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node,
+(Node, Survey) -> NodeName = atom_to_binary(Node, utf8), F@add_pending_replicas([[NodeName, VHost, Name] || Queue <-
+F@quorum_queues(), F@replica_problem(Node, Queue, Survey) =:= missing, F@has_quorum(Queue, Survey), {resource, VHost, _,
+Name} <- [amqqueue:get_name(Queue)]]), Restore = fun ([PendingNodeName, VHost, Name]) when PendingNodeName =:= NodeName
+-> F@restore_replica(Node, VHost, Name, Survey); (_) -> pending end, case F@pending_replicas() of [] -> ok; Pending ->
+F@save_pending_replicas([Replica || Replica <- Pending, Restore(Replica) =:= pending]) end end, F@add_replica = fun
+(Queue, Node) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), case F@is_stream(Queue) of true ->
+rabbit_stream_queue:add_replica(VHost, Name, Node); false -> rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) end
+end, F@delete_replica = fun (Queue, Node) -> {resource, VHost, _, Name} = amqqueue:get_name(Queue), case
+F@is_stream(Queue) of true -> F@delete_stream_replica(Queue, Node); false -> rabbit_quorum_queue:delete_member(VHost,
+Name, Node) end end, F@grow = fun (Queue, Node, []) -> F@add_replica(Queue, Node); (Queue, Node, Forgotten) ->
+{resource, VHost, _, Name} = amqqueue:get_name(Queue), F@wait_until(fun() -> lists:all(fun(Current) -> case [Other ||
+Other <- Forgotten, F@has_replica_on(Other, Current)] of [] -> F@add_replica(Current, Node) =:= ok; [Other | _] ->
+F@delete_replica(Current, Other), false end end, F@find_queue(VHost, Name)) end) end, F@grow_all = fun (Node, Members,
+Survey) -> [F@grow(Queue, Node, F@replica_nodes(Queue) -- Members) || Queue <- F@all_queues(), F@needs_majority(Queue),
+not F@has_replica_on(Node, Queue), F@has_quorum(Queue, Survey)] end, F@is_coordinator_member = fun (Node, Coordinators)
+-> case ra:members(Coordinators) of {ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ ->
+false end end, F@add_to_coordinator = fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node,
 Coordinators) orelse begin [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators],
-false end end) end, F@main = fun (#{node := Node, members := Members, grow := Grow}) -> Coordinators =
-F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> F@restore_replicas(Node), Grow andalso
-F@grow_all(Node), Coordinators =:= [] orelse F@add_to_coordinator(Node, Coordinators), ok end) end,
-F@main(Script@inputs)
+false end end) end, F@main = fun (#{node := Node, members := Members, store := Store, grow := Grow}) -> Coordinators =
+F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey = F@survey_replicas([Node | Members]),
+F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, F@members(Store), Survey), Coordinators =:= [] orelse
+F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""
-F@can_list_down_queues F@down_queues F@is_stream F@queue_label F@mirror_nodes F@replica_nodes F@connected_nodes
-F@is_quorum_queue F@needs_majority F@is_at_risk F@queues_at_risk
+F@is_stream F@queue_label F@all_queues F@mirror_nodes F@replica_nodes F@is_quorum_queue F@replica_problem F@voters
+F@needs_majority F@others_hold_all_messages F@has_quorum F@survives F@queues_at_risk F@connected_members
+F@local_replicas F@local_problem F@replica_problems F@survey_replicas
 
-F@main = fun (#{node := Node, emptied_nodes := EmptiedNodes}) -> F@queues_at_risk(Node, EmptiedNodes) end,
-F@main(Script@inputs)
+F@main = fun (#{node := Node, members := Members, is_emptied := IsEmptied}) -> F@queues_at_risk(Node, IsEmptied,
+F@survey_replicas(Members)) end, F@main(Script@inputs)
 """)
 
 CLEAR_PENDING_REPLICAS = _link(r"""
@@ -195,16 +269,18 @@ utf8)], Others =:= Pending orelse F@save_pending_replicas(Others), ok end) end, 
 """)
 
 CLUSTER_DEFINITIONS = _link(r"""
-F@field F@sort_if_list F@hash F@qualified F@definitions
+F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions F@parameter_definitions
+F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
 
 F@main = fun (#{}) -> F@definitions() end, F@main(Script@inputs)
 """)
 
 FORGET = _link(r"""
-F@with_change_lock F@can_list_down_queues F@down_queues F@is_stream F@queue_label F@mirror_nodes F@replica_nodes
-F@connected_nodes F@is_quorum_queue F@needs_majority F@is_at_risk F@queues_at_risk F@poll F@wait_until F@has_replica_on
-F@has_db_cluster F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients
-F@end_maintenance
+F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@local_replicas
+F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@queue_label F@replica_problem
+F@voters F@others_hold_all_messages F@has_quorum F@survives F@queues_at_risk F@poll F@wait_until F@has_replica_on
+F@delete_stream_replica F@has_db_cluster F@remove_from_raft_group F@stream_coordinators F@drain F@list_or_empty
+F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients F@end_maintenance
 
 F@is_accepted = fun ({Kind, VHost, Name}, AcceptedLoss) -> lists:member(<<Kind/binary, ":", VHost/binary, "/",
 Name/binary>>, AcceptedLoss) end, F@replication_state = fun (Stream) -> try
@@ -213,15 +289,13 @@ fun (Stream, Node) -> Others = F@replica_nodes(Stream) -- [Node], case [Offset |
 maps:values(F@replication_state(Stream))] of [] -> false; Offsets -> Newest = lists:max(Offsets), F@wait_until(fun() ->
 State = F@replication_state(Stream), CaughtUp = [Other || Other <- Others, element(1, maps:get(Other, State, {-1, 0}))
 >= Newest], 2 * length(CaughtUp) > length(Others) end) end end, F@queues_to_preserve = fun (Node, AcceptedLoss) ->
-[Queue || Queue <- rabbit_amqqueue:list(), F@needs_majority(Queue), F@has_replica_on(Node, Queue), not
-F@is_accepted(F@queue_label(Queue), AcceptedLoss)] end, F@can_remove_dead_stream_replicas = fun () ->
-erlang:function_exported(rabbit_stream_queue, delete_all_replicas, 1) end, F@remove_replicas = fun (Node, IsRunning) ->
-rabbit_quorum_queue:shrink_all(Node), case F@can_remove_dead_stream_replicas() of true ->
-rabbit_stream_queue:delete_all_replicas(Node); false -> [try rabbit_stream_queue:delete_replica(VHost, Name, Node) catch
-_:_ -> error end || IsRunning, Queue <- rabbit_amqqueue:list(), F@is_stream(Queue), {resource, VHost, _, Name} <-
-[amqqueue:get_name(Queue)]] end end, F@await_metadata = fun (Store, Timeout) -> case Store =:= khepri andalso
-erlang:function_exported(rabbit_khepri, fence, 1) of true -> rabbit_khepri:fence(Timeout); false -> ok end end,
-F@forget_node = fun (Node, Store, Timeout) -> Result = try case F@has_db_cluster() of true ->
+[Queue || Queue <- F@all_queues(), F@needs_majority(Queue), F@has_replica_on(Node, Queue), not
+F@is_accepted(F@queue_label(Queue), AcceptedLoss)] end, F@remove_replicas = fun (Node, AcceptedLoss) ->
+rabbit_quorum_queue:shrink_all(Node), case erlang:function_exported(rabbit_stream_queue, delete_all_replicas, 1) of true
+-> rabbit_stream_queue:delete_all_replicas(Node); false -> [F@delete_stream_replica(Queue, Node) || Queue <-
+F@queues_to_preserve(Node, AcceptedLoss), F@is_stream(Queue)] end end, F@await_metadata = fun (Store, Timeout) -> case
+Store =:= khepri andalso erlang:function_exported(rabbit_khepri, fence, 1) of true -> rabbit_khepri:fence(Timeout);
+false -> ok end end, F@forget_node = fun (Node, Store, Timeout) -> Result = try case F@has_db_cluster() of true ->
 rabbit_db_cluster:forget_member(Node, false); false -> rabbit_mnesia:forget_cluster_node(Node, false) end catch
 throw:Thrown -> Thrown end, case Result of ok -> F@await_metadata(Store, Timeout); {error, {not_a_cluster_node, _}} ->
 F@await_metadata(Store, Timeout); _ -> Result end end, F@reset_node = fun (Node, Timeout) -> case
@@ -229,27 +303,29 @@ erlang:function_exported(rabbit_db, reset, 0) of true -> rpc:call(Node, rabbit_d
 rpc:call(Node, rabbit_mnesia, reset, [], Timeout) end end, F@reset_and_forget = fun (Node, Store, Timeout) -> case
 rpc:call(Node, rabbit, stop, [], Timeout) of ok -> case F@reset_node(Node, Timeout) of ok -> F@forget_node(Node, Store,
 Timeout); {badrpc, nodedown} -> F@forget_node(Node, Store, Timeout); ResetError -> rpc:call(Node, rabbit, start, [],
-Timeout), ResetError end; StopError -> {not_stopped, StopError} end end, F@remove_member = fun (#{node := Node, store :=
-Store, is_running := IsRunning, accepted_loss := AcceptedLoss, timeout := Timeout}) -> F@remove_replicas(Node,
-IsRunning), Remaining = fun() -> [Queue || Queue <- F@queues_to_preserve(Node, AcceptedLoss),
-F@can_remove_dead_stream_replicas() orelse IsRunning orelse not F@is_stream(Queue)] end, case {F@wait_until(fun() ->
-Remaining() =:= [] end), IsRunning} of {true, false} -> F@forget_node(Node, Store, Timeout); {true, true} ->
-F@reset_and_forget(Node, Store, Timeout); {false, _} -> {copies_left, length(Remaining())} end end, F@remove_if_safe =
-fun (#{node := Node, accepted_loss := AcceptedLoss} = Inputs) -> case [Label || Label <- F@queues_at_risk(Node, []), not
-F@is_accepted(Label, AcceptedLoss)] of [] -> IsBehind = fun(Queue) -> F@is_stream(Queue) andalso not
-F@other_replicas_catch_up(Queue, Node) end, case lists:search(IsBehind, F@queues_to_preserve(Node, AcceptedLoss)) of
-false -> F@remove_member(Inputs); {value, Stream} -> {behind, [F@queue_label(Stream)]} end; AtRisk -> {lost, AtRisk} end
-end, F@quorum_critical_queues = fun (Node, Timeout) -> case erlang:function_exported(rabbit_upgrade_preparation,
-list_with_minimum_quorum_for_cli, 0) of true -> rpc:call(Node, rabbit_upgrade_preparation,
-list_with_minimum_quorum_for_cli, [], Timeout); false -> rpc:call(Node, rabbit_quorum_queue,
-list_with_minimum_quorum_for_cli, [], Timeout) end end, F@remove_running = fun (#{node := Node, timeout := Timeout} =
-Inputs) -> case F@quorum_critical_queues(Node, Timeout) of [] -> Maintenance = F@begin_maintenance(Node, Timeout),
-Result = try case F@disconnect_clients(Node, Maintenance, Timeout) of ok -> F@remove_if_safe(Inputs); NotDisconnected ->
-NotDisconnected end catch _:Reason -> {failed, Reason} end, Result =:= ok orelse F@end_maintenance(Node, Maintenance,
-Timeout), Result; Critical when is_list(Critical) -> {critical, length(Critical)}; Error -> Error end end, F@main = fun
-(#{node := Node, members := Members, is_running := IsRunning} = Inputs) -> F@with_change_lock(Members, fun() -> case
-{IsRunning, lists:member(Node, nodes())} of {false, true} -> runs; {false, false} -> F@remove_if_safe(Inputs); {true, _}
--> F@remove_running(Inputs) end end) end, F@main(Script@inputs)
+Timeout), ResetError end; StopError -> {not_stopped, StopError} end end, F@remove_from_coordinator = fun (_, []) ->
+true; (Node, Coordinators) -> erlang:function_exported(rabbit_stream_coordinator, forget_node, 1) andalso
+rabbit_stream_coordinator:forget_node(Node), F@remove_from_raft_group(Node, Coordinators) end, F@remove_member = fun
+(#{node := Node, members := Members, store := Store, is_running := IsRunning, accepted_loss := AcceptedLoss, timeout :=
+Timeout}) -> F@remove_replicas(Node, AcceptedLoss), Result = case {F@wait_until(fun() -> F@queues_to_preserve(Node,
+AcceptedLoss) =:= [] end), IsRunning} of {true, false} -> F@forget_node(Node, Store, Timeout); {true, true} ->
+F@reset_and_forget(Node, Store, Timeout); {false, _} -> {copies_left, length(F@queues_to_preserve(Node, AcceptedLoss))}
+end, Result =:= ok andalso F@remove_from_coordinator(Node, F@stream_coordinators(Members, Node)), Result end,
+F@remove_if_safe = fun (#{node := Node, members := Members, accepted_loss := AcceptedLoss} = Inputs) -> Survey =
+F@survey_replicas(Members), case [Label || Label <- F@queues_at_risk(Node, false, Survey), not F@is_accepted(Label,
+AcceptedLoss)] of [] -> IsBehind = fun(Queue) -> F@is_stream(Queue) andalso not F@other_replicas_catch_up(Queue, Node)
+end, case lists:search(IsBehind, F@queues_to_preserve(Node, AcceptedLoss)) of false -> F@remove_member(Inputs); {value,
+Stream} -> {behind, [F@queue_label(Stream)]} end; AtRisk -> {lost, AtRisk} end end, F@quorum_critical_queues = fun
+(Node, Timeout) -> case erlang:function_exported(rabbit_upgrade_preparation, list_with_minimum_quorum_for_cli, 0) of
+true -> rpc:call(Node, rabbit_upgrade_preparation, list_with_minimum_quorum_for_cli, [], Timeout); false ->
+rpc:call(Node, rabbit_quorum_queue, list_with_minimum_quorum_for_cli, [], Timeout) end end, F@remove_running = fun
+(#{node := Node, timeout := Timeout} = Inputs) -> case F@quorum_critical_queues(Node, Timeout) of [] -> Maintenance =
+F@begin_maintenance(Node, Timeout), Result = try case F@disconnect_clients(Node, Maintenance, Timeout) of ok ->
+F@remove_if_safe(Inputs); NotDisconnected -> NotDisconnected end catch _:Reason -> {failed, Reason} end, Result =:= ok
+orelse F@end_maintenance(Node, Maintenance, Timeout), Result; Critical when is_list(Critical) -> {critical,
+length(Critical)}; Error -> Error end end, F@main = fun (#{node := Node, members := Members, is_running := IsRunning} =
+Inputs) -> F@with_change_lock(Members, fun() -> case {IsRunning, lists:member(Node, nodes())} of {false, true} -> runs;
+{false, false} -> F@remove_if_safe(Inputs); {true, _} -> F@remove_running(Inputs) end end) end, F@main(Script@inputs)
 """)
 
 FORGET_EMPTIED = _link(r"""
@@ -261,10 +337,17 @@ rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Error -> Error end en
 
 JOIN = _link(r"""
 F@with_change_lock F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients
-F@has_db_cluster F@can_list_down_queues F@down_queues F@local_data F@end_maintenance
+F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes F@is_quorum_queue F@is_stream
+F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data F@definitions_digest F@canonical F@definition
+F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions F@queue_properties F@topology_definitions
+F@definitions F@end_maintenance
 
 F@own_members = fun () -> case F@has_db_cluster() of true -> rabbit_nodes:list_members(); false -> rabbit_nodes:all()
-end end, F@forget_this_node = fun (Seed, Timeout) -> Result = case F@has_db_cluster() of true -> rpc:call(Seed,
+end end, F@delete_raft_servers = fun () -> [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false,
+<<"selfheal.cluster">>], 10000) || Queue <- F@all_queues(), F@is_stream(Queue)], [ra:force_delete_server(quorum_queues,
+{RaName, node()}) || {RaName, _} <- ra_directory:list_registered(quorum_queues)], [ra:force_delete_server(coordination,
+{RaName, node()}) || {rabbit_stream_coordinator = RaName, _} <- ra_directory:list_registered(coordination)] end,
+F@forget_this_node = fun (Seed, Timeout) -> Result = case F@has_db_cluster() of true -> rpc:call(Seed,
 rabbit_db_cluster, forget_member, [node(), false], Timeout); false -> rpc:call(Seed, rabbit_mnesia, forget_cluster_node,
 [node(), false], Timeout) end, case Result of {error, {not_a_cluster_node, _}} -> ok; _ -> Result end end,
 F@join_cluster = fun (Seed) -> case F@has_db_cluster() of true -> rabbit_db_cluster:join(Seed, disc); false ->
@@ -273,41 +356,58 @@ rabbit:start() end end, F@if_ok = fun (ok, Next) -> Next(); (Error, _) -> Error 
 (MajorVersion, IsListed, Seed, Timeout) -> Forget = fun() -> F@forget_this_node(Seed, Timeout) end, Join = fun() ->
 F@join_cluster(Seed) end, case {MajorVersion, IsListed} of {$3, false} -> F@while_stopped(Join); {$3, true} ->
 F@while_stopped(fun() -> F@if_ok(Forget(), Join) end); {_, true} -> F@if_ok(F@while_stopped(Forget), Join); {_, false}
--> Join() end end, F@join_if_empty = fun (Seed, IsListed, Timeout) -> {ok, [MajorVersion | _]} =
+-> Join() end end, F@join_if_empty = fun (Seed, IsListed, Digest, Timeout) -> {ok, [MajorVersion | _]} =
 application:get_key(rabbit, vsn), Maintenance = F@begin_maintenance(node(), Timeout), try Disconnected =
-F@disconnect_clients(node(), Maintenance, Timeout), case {Disconnected, F@own_members(), F@local_data()} of {ok, [_],
-[]} -> F@forget_and_join(MajorVersion, IsListed, Seed, Timeout); {ok, _, _} -> not_alone; {Error, _, _} -> Error end
+F@disconnect_clients(node(), Maintenance, Timeout), case {Disconnected, F@own_members(), F@local_data(),
+F@definitions_digest(F@definitions())} of {ok, [_], [], Digest} -> F@delete_raft_servers(),
+F@forget_and_join(MajorVersion, IsListed, Seed, Timeout); {ok, _, _, _} -> not_alone; {Error, _, _, _} -> Error end
 after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end, F@main = fun (#{seed := Seed,
-members := Members, is_listed := IsListed, timeout := Timeout}) -> F@with_change_lock(Members, fun() ->
-F@join_if_empty(Seed, IsListed, Timeout) end) end, F@main(Script@inputs)
+members := Members, is_listed := IsListed, digest := Digest, timeout := Timeout}) -> F@with_change_lock(Members, fun()
+-> F@join_if_empty(Seed, IsListed, Digest, Timeout) end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
-F@members F@sort_if_list F@hash F@qualified F@can_list_down_queues F@down_queues F@local_data F@field F@definitions
+F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions
+F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
+F@mirror_nodes F@replica_nodes F@is_quorum_queue F@is_idle_quorum_queue F@is_idle F@local_data F@definitions_digest
 
-F@default_definitions = fun () -> {ok, VHost} = application:get_env(rabbit, default_vhost), {ok, User} =
-application:get_env(rabbit, default_user), {ok, Tags} = application:get_env(rabbit, default_user_tags), {ok, [Configure,
-Write, Read]} = application:get_env(rabbit, default_permissions), Grant = [{configure, Configure}, {write, Write},
-{read, Read}, {user, User}, {vhost, VHost}], [{<<"virtual host">>, VHost, 0}, {<<"user">>, User, F@hash([{user, User},
-{tags, Tags}])}, {<<"permissions of">>, F@qualified(User, VHost), F@hash(Grant)}] end, F@main = fun (#{store := Store})
--> case F@members(Store) of [_] -> Defaults = F@default_definitions(), {lists:sublist(F@local_data(), 10),
-F@definitions() -- Defaults}; _ -> joined end end, F@main(Script@inputs)
+F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
+rabbit_queue_type:default_alias(); false -> classic end end, F@default_definitions = fun () -> {ok, VHost} =
+application:get_env(rabbit, default_vhost), {ok, User} = application:get_env(rabbit, default_user), {ok, Tags} =
+application:get_env(rabbit, default_user_tags), {ok, [Configure, Write, Read]} = application:get_env(rabbit,
+default_permissions), Grant = [{configure, Configure}, {write, Write}, {read, Read}, {user, User}, {vhost, VHost}],
+ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit, cluster_name, <<>>)),
+[F@definition(<<"virtual host">>, VHost, []), F@definition(<<"description of virtual host">>, VHost,
+<<"Default virtual host">>), F@definition(<<"user">>, User, Tags), F@definition(<<"permissions of">>, F@qualified(User,
+VHost), Grant), F@definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
+F@definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rabbit, cluster_tags, [])) |
+[F@definition(<<"default_queue_type of virtual host">>, Name, F@default_queue_type()) || Name <-
+rabbit_vhost:list_names()]] end, F@main = fun (#{store := Store}) -> case F@members(Store) of [_] -> Definitions =
+F@definitions(), {lists:sublist(F@local_data(), 10), Definitions -- F@default_definitions(),
+F@definitions_digest(Definitions)}; _ -> joined end end, F@main(Script@inputs)
 """)
 
 NODE_STATUS = _link(r"""
-F@members F@connected_nodes
+F@members F@connected_members F@has_db_cluster
 
 F@metadata_store = fun () -> case erlang:function_exported(rabbit_mnesia, join_cluster, 2) andalso
 rabbit_feature_flags:is_enabled(khepri_db, non_blocking) =/= true of true -> mnesia; false -> khepri end end,
 F@partitions = fun (Timeout) -> try gen_server:call(rabbit_node_monitor, partitions, Timeout) catch _:_ -> unknown end
-end, F@main = fun (#{timeout := Timeout}) -> case erlang:function_exported(rabbit, is_running, 0) andalso
-rabbit:is_running() of false -> stopped; true -> {ok, Version} = application:get_key(rabbit, vsn), Store =
-F@metadata_store(), Members = F@members(Store), {Running, Partitions} = case Store of mnesia ->
-{mnesia:system_info(running_db_nodes), F@partitions(Timeout)}; khepri -> {[Member || Member <- Members,
-lists:member(Member, F@connected_nodes())], []} end, Alarms = [atom_to_binary(Resource, utf8) || {{resource_limit,
-Resource, _}, _} <- rabbit_alarm:get_alarms()], IsDrained = erlang:function_exported(rabbit_maintenance,
-is_being_drained_local_read, 1) andalso rabbit_maintenance:is_being_drained_local_read(node()), {Version, Store,
-Members, Running, Partitions, Alarms, IsDrained} end end, F@main(Script@inputs)
+end, F@cluster_id = fun () -> Id = rabbit_runtime_parameters:value_global(internal_cluster_id), case is_binary(Id)
+andalso not rabbit_definitions:has_configured_definitions_to_load() of true -> Id; false -> <<>> end end,
+F@running_status = fun (Timeout) -> {ok, Version} = application:get_key(rabbit, vsn), Store = F@metadata_store(),
+Members = F@members(Store), {Running, Partitions} = case Store of mnesia -> {mnesia:system_info(running_db_nodes),
+F@partitions(Timeout)}; khepri -> {F@connected_members(Members), []} end, Alarms = [atom_to_binary(Resource, utf8) ||
+{{resource_limit, Resource, _}, _} <- rabbit_alarm:get_alarms()], IsDrained = rpc:call(node(), rabbit_maintenance,
+is_being_drained_local_read, [node()], 250) =:= true, {Version, Store, F@cluster_id(), Members, Running, Partitions,
+Alarms, IsDrained} end, F@inactive_state = fun () -> Handling = application:get_env(rabbit, cluster_partition_handling,
+ignore), case {rabbit:is_booting(), is_pid(whereis(rabbit_outside_app_process)), Handling} of {true, _, _} -> booting;
+{_, true, {pause_if_all_down, _, _}} -> pause_if_all_down; {_, true, _} when Handling =:= pause_minority; Handling =:=
+autoheal -> Handling; _ -> stopped end end, F@stored_members = fun () -> Members = case F@has_db_cluster() of true ->
+rpc:call(node(), rabbit_nodes, list_members, [], 1000); false -> rpc:call(node(), rabbit_nodes, all, [], 1000) end, case
+is_list(Members) of true -> Members; false -> [] end end, F@main = fun (#{timeout := Timeout}) -> case
+erlang:function_exported(rabbit, is_running, 0) of false -> {absent, []}; true -> case rabbit:is_running() of true ->
+F@running_status(Timeout); false -> {F@inactive_state(), F@stored_members()} end end end, F@main(Script@inputs)
 """)
 
 PROBE_NODE = _link(r"""
@@ -326,53 +426,78 @@ Port of epmd -> F@probe_epmd(Host, EpmdPort, BaseName, Timeout); _ -> F@probe_po
 F@main(Script@inputs)
 """)
 
+PROVE_QUORUM = _link(r"""
+F@connected_members F@poll
+
+F@leader_responds = fun () -> element(1, ra:members({rabbitmq_metadata, node()}, 1000)) =:= ok end, F@main = fun
+(#{nodes := Nodes, store := Store, timeout := Timeout}) -> Deadline = erlang:monotonic_time(millisecond) + Timeout,
+Peers = F@connected_members(Nodes) -- [node()], Replies = erpc:multicall(Peers, rabbit, is_running, [], Timeout),
+Reached = [Peer || {Peer, {ok, true}} <- lists:zip(Peers, Replies)], {Reached, Store =:= mnesia orelse Reached =/= []
+andalso F@poll(F@leader_responds, Deadline)} end, F@main(Script@inputs)
+""")
+
 REMOVE_REPLICAS = _link(r"""
-F@stream_coordinators F@with_change_lock F@is_quorum_queue F@quorum_queues F@mirror_nodes F@replica_nodes
-F@has_replica_on F@connected_nodes F@unregistered_replicas F@missing_replicas F@count_working_replicas F@has_quorum
-F@poll F@wait_until F@has_db_cluster F@others_hold_all_messages F@save_pending_replicas F@pending_replicas
-F@add_pending_replicas F@find_quorum_queue
+F@stream_coordinators F@with_change_lock F@all_queues F@is_quorum_queue F@quorum_queues F@mirror_nodes F@replica_nodes
+F@has_replica_on F@connected_members F@is_stream F@needs_majority F@local_replicas F@local_problem F@replica_problems
+F@survey_replicas F@replica_problem F@voters F@has_quorum_without F@poll F@wait_until F@has_db_cluster
+F@remove_from_raft_group F@others_hold_all_messages F@save_pending_replicas F@pending_replicas F@add_pending_replicas
+F@find_queue F@find_quorum_queue F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections
+F@disconnect_clients F@is_idle_quorum_queue F@end_maintenance
 
 F@has_leader = fun (Queue, EmptiedNode) -> {RaName, _} = amqqueue:get_pid(Queue), element(1, ra:members([{RaName, Node}
 || Node <- F@replica_nodes(Queue), Node =/= EmptiedNode], 1000)) =:= ok end, F@members_listed_by = fun (Node) -> case
 F@has_db_cluster() of true -> rpc:call(Node, rabbit_nodes, list_members, [], 5000); false -> rpc:call(Node,
-rabbit_nodes, all, [], 5000) end end, F@remove_from_raft_group = fun (Node, [{RaName, _} | _] = Servers) ->
-F@wait_until(fun() -> case ra:remove_member(Servers, {RaName, Node}) of {error, not_member} -> true; Result ->
-element(1, Result) =:= ok end end) end, F@queue_names = fun (Queues) -> [{VHost, Name} || Queue <- Queues, {resource,
+rabbit_nodes, all, [], 5000) end end, F@queue_names = fun (Queues) -> [{VHost, Name} || Queue <- Queues, {resource,
 VHost, _, Name} <- [amqqueue:get_name(Queue)]] end, F@delete_replicas = fun (Node, QueueNames, Coordinators) ->
 Remaining = fun() -> [{VHost, Name} || {VHost, Name} <- QueueNames, Queue <- F@find_quorum_queue(VHost, Name),
 F@has_replica_on(Node, Queue)] end, [rabbit_quorum_queue:delete_member(VHost, Name, Node) || {VHost, Name} <-
 Remaining()], Coordinators =:= [] orelse F@remove_from_raft_group(Node, Coordinators), case F@wait_until(fun() ->
-Remaining() =:= [] end) of true -> ok; false -> {copies_left, length(Remaining())} end end, F@remove_if_alone = fun
-(Node, Store, Coordinators) -> Queues = [Queue || Queue <- F@quorum_queues(), F@has_replica_on(Node, Queue)], Missing =
-F@missing_replicas(), WithQuorum = [Queue || Queue <- Queues, F@has_quorum(Queue, [{Node, amqqueue:get_name(Queue)} |
-Missing])], HaveLeaders = F@wait_until(fun() -> lists:all(fun(Queue) -> F@has_leader(Queue, Node) end, WithQuorum) end),
-case F@members_listed_by(Node) of [Node] when not HaveLeaders -> no_leader; [Node] -> case Store =:= mnesia orelse
-F@remove_from_raft_group(Node, [{rabbitmq_metadata, node()}]) of true -> Restorable = [Queue || Queue <- Queues,
-F@others_hold_all_messages(Node, Queue, Missing)], F@add_pending_replicas([[atom_to_binary(Node, utf8), VHost, Name] ||
-{VHost, Name} <- F@queue_names(Restorable)]), F@delete_replicas(Node, F@queue_names(WithQuorum), Coordinators); false ->
-still_a_member end; _ -> not_alone end end, F@main = fun (#{node := Node, members := Members, store := Store}) ->
-Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> F@remove_if_alone(Node, Store,
-Coordinators) end) end, F@main(Script@inputs)
+Remaining() =:= [] end) of true -> ok; false -> {copies_left, length(Remaining())} end end, F@if_idle = fun ([], _, _,
+Delete) -> Delete(); (Servers, Node, Timeout, Delete) -> Maintenance = F@begin_maintenance(Node, Timeout), try
+F@disconnect_clients(Node, Maintenance, Timeout) of ok -> case lists:all(fun(Server) -> F@is_idle_quorum_queue(Server)
+end, Servers) of true -> Delete(); false -> not_alone end; Error -> Error after F@end_maintenance(Node, Maintenance,
+Timeout) end end, F@namesakes = fun (Node, Queues, Timeout) -> Registered = maps:from_list(erpc:call(Node, ra_directory,
+list_registered, [quorum_queues], Timeout)), [{RaName, Node} || Queue <- Queues, {RaName, _} <-
+[amqqueue:get_pid(Queue)], is_map_key(RaName, Registered)] end, F@remove_if_alone = fun (#{node := Node, members :=
+Members, store := Store, timeout := Timeout}, Coordinators) -> Queues = [Queue || Queue <- F@quorum_queues(),
+F@has_replica_on(Node, Queue)], Survey = F@survey_replicas(Members), WithQuorum = [Queue || Queue <- Queues,
+F@has_quorum_without(Node, Queue, Survey)], HaveLeaders = F@wait_until(fun() -> lists:all(fun(Queue) ->
+F@has_leader(Queue, Node) end, WithQuorum) end), case F@members_listed_by(Node) of [Node] when not HaveLeaders ->
+no_leader; [Node] -> case Store =:= mnesia orelse F@remove_from_raft_group(Node, [{rabbitmq_metadata, node()}]) of true
+-> Restorable = [Queue || Queue <- Queues, F@others_hold_all_messages(Node, Queue, Survey)],
+F@add_pending_replicas([[atom_to_binary(Node, utf8), VHost, Name] || {VHost, Name} <- F@queue_names(Restorable)]),
+Delete = fun() -> F@delete_replicas(Node, F@queue_names(WithQuorum), Coordinators) end, F@if_idle(F@namesakes(Node,
+WithQuorum, Timeout), Node, Timeout, Delete); false -> still_a_member end; _ -> not_alone end end, F@main = fun (#{node
+:= Node, members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, Node),
+F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinators) end) end, F@main(Script@inputs)
 """)
 
 REPLICA_STATUS = _link(r"""
-F@connected_nodes F@is_quorum_queue F@quorum_queues F@mirror_nodes F@replica_nodes F@unregistered_replicas
-F@missing_replicas F@is_stream F@needs_majority F@count_working_replicas F@has_quorum F@has_replica_on
-F@others_hold_all_messages F@find_quorum_queue F@pending_replicas
+F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@local_replicas F@mirror_nodes
+F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@members F@replica_problem F@voters F@has_quorum
+F@queue_label F@has_replica_on F@others_hold_all_messages F@find_queue F@find_quorum_queue F@pending_replicas
 
-F@lacks_replica = fun (Node, Queues, Missing, Grow) -> lists:any(fun(Queue) -> lists:member({Node,
-amqqueue:get_name(Queue)}, Missing) orelse Grow andalso not F@has_replica_on(Node, Queue) end, Queues) end,
-F@has_pending_replica = fun (Node, Missing) -> CanRestore = fun(Queue) -> F@others_hold_all_messages(Node, Queue,
-Missing) end, lists:any(fun([NodeName, VHost, Name]) -> NodeName =:= atom_to_binary(Node, utf8) andalso
-lists:any(CanRestore, F@find_quorum_queue(VHost, Name)) end, F@pending_replicas()) end, F@count = fun (Node, Hosts) ->
-length(proplists:lookup_all(Node, Hosts)) end, F@replica_counts = fun (AllQueues) -> {Streams, Queues} =
+F@problem_of = fun (Node, Queue, Members, Survey) -> case lists:member(Node, Members) of true -> F@replica_problem(Node,
+Queue, Survey); false -> not_member end end, F@coordinator_problems = fun (Members, Running) -> Label =
+{<<"coordinator">>, <<>>, <<>>}, Replies = erpc:multicall(Running, erlang, whereis, [rabbit_stream_coordinator], 2000),
+case [{rabbit_stream_coordinator, node(Pid)} || {ok, Pid} <- Replies, is_pid(Pid)] of [] -> []; Servers -> case
+ra:members(Servers, 1000) of {ok, Group, _} -> Nodes = [Node || {_, Node} <- Group], [{not_member, Node, Label} || Node
+<- Nodes -- Members] ++ [{not_in_coordinator, Node, Label} || Node <- Running -- Nodes]; _ -> [{no_leader, none, Label}]
+end end end, F@lacks_replica = fun (Node, Queues, Survey, Grow) -> lists:any(fun(Queue) -> F@replica_problem(Node,
+Queue, Survey) =:= missing orelse Grow andalso not F@has_replica_on(Node, Queue) end, Queues) end, F@has_pending_replica
+= fun (Node, Survey) -> CanRestore = fun(Queue) -> F@others_hold_all_messages(Node, Queue, Survey) end,
+lists:any(fun([NodeName, VHost, Name]) -> NodeName =:= atom_to_binary(Node, utf8) andalso lists:any(CanRestore,
+F@find_quorum_queue(VHost, Name)) end, F@pending_replicas()) end, F@count = fun (Node, Hosts) ->
+length(proplists:lookup_all(Node, Hosts)) end, F@replica_counts = fun (AllQueues, Running) -> {Streams, Queues} =
 lists:partition(fun(Queue) -> F@is_stream(Queue) end, AllQueues), Hosts = fun(Listed) -> lists:append([try
 F@replica_nodes(Queue) catch _:_ -> [] end || Queue <- Listed]) end, {QueueHosts, StreamHosts} = {Hosts(Queues),
-Hosts(Streams)}, [{Node, F@count(Node, QueueHosts), F@count(Node, StreamHosts)} || Node <- F@connected_nodes()] end,
-F@main = fun (#{nodes := Nodes, grow := Grow}) -> Missing = F@missing_replicas(), Queues = rabbit_amqqueue:list(),
-Replicated = [Queue || Queue <- Queues, F@needs_majority(Queue)], {WithQuorum, WithoutQuorum} =
-lists:partition(fun(Queue) -> F@has_quorum(Queue, Missing) end, Replicated), Examples =
-lists:sublist(lists:sort([amqqueue:get_name(Queue) || Queue <- WithoutQuorum]), 3), {[Node || Node <- Nodes,
-F@lacks_replica(Node, WithQuorum, Missing, Grow) orelse F@has_pending_replica(Node, Missing)], length(WithoutQuorum),
-[{VHost, Name} || {resource, VHost, _, Name} <- Examples], F@replica_counts(Queues)} end, F@main(Script@inputs)
+Hosts(Streams)}, [{Node, F@count(Node, QueueHosts), F@count(Node, StreamHosts)} || Node <- Running] end, F@main = fun
+(#{nodes := Nodes, members := Running, store := Store, grow := Grow}) -> #{nodes := Connected} = Survey =
+F@survey_replicas(Running), Queues = F@all_queues(), Members = F@members(Store), Replicated = [Queue || Queue <- Queues,
+F@needs_majority(Queue)], {WithQuorum, WithoutQuorum} = lists:partition(fun(Queue) -> F@has_quorum(Queue, Survey) end,
+Replicated), Problems = [{no_quorum, none, F@queue_label(Queue)} || Queue <- WithoutQuorum] ++ [{Problem, Node,
+F@queue_label(Queue)} || Queue <- WithQuorum, Node <- F@replica_nodes(Queue), Problem <- [F@problem_of(Node, Queue,
+Members, Survey)], Problem =/= none] ++ F@coordinator_problems(Members, Connected), {[Node || Node <- Nodes,
+F@lacks_replica(Node, WithQuorum, Survey, Grow) orelse F@has_pending_replica(Node, Survey)], Problems,
+F@replica_counts(Queues, Connected)} end, F@main(Script@inputs)
 """)

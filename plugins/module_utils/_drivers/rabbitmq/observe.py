@@ -1,146 +1,198 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Completes the nodes' own views into a member table, by querying members about other members."""
+"""Completes the nodes' own views into a member table, by querying members about their cluster.
+
+The queries run after all nodes were read, and call only members that responded. So a frozen member costs one timeout.
+"""
 
 from __future__ import annotations
 
 import asyncio
 from dataclasses import replace
-from typing import Mapping, Sequence, cast
+from typing import Mapping, Optional, Sequence
 
-from ..._erldist.errors import HANDSHAKE, PORT, BadRpc
+from ..._erldist.errors import HANDSHAKE, PORT
 from ..._io.net import DeadlinePassed, dial, resolve_host
 from ..._model.errors import PortForwardError, UnreachableError
-from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import Topology
-from ..common.beam.members import BeamMembers
-from .cluster_queries import GONE, at_risk_call, at_risk_in, is_gone_call, replica_status_call, replica_status_in
-from .generated_scripts import CLUSTER_DEFINITIONS
-from .replies import NO_QUEUES, RabbitView, ReplicaStatus, definitions_in
-from .script_parts import script_call
-from .table_builder import Departing, Views, emptied, main_of, table_of, with_losses, without_links
+from ..base import Phase
+from . import messages
+from .cluster_queries import HOST_TIMEOUT, ClusterQueries
+from .layout import Layout, Views, has_quorum, is_majority, mutual_peers
+from .replies import RUNNING, Definition, RabbitView, ReplicaStatus
+from .table_builder import Departing, blocker_of, table_of
 
 _WITNESSES = 2
-_HOST = 2.0
-"""Seconds for the host of an unresponsive member to respond to another member."""
+"""The number of members that must confirm that a node is down."""
 _UNCONFIRMED = (
-    "nobody can say that it is gone: {}. If you know that it is, set policy.silent_is_dead: true, or run "
+    "it is not known to be down: {}. If you know that it is, set policy.silent_is_dead: true, or run "
     "rabbitmqctl forget_cluster_node"
 )
 
 
 class ClusterObserver:
-    """Builds the member table of each observation. ``views``: those of the last observation."""
+    """Builds each observation. ``layout``: that of the last observation, None if RabbitMQ ran on no node."""
 
-    def __init__(self, members: BeamMembers, topology: Topology) -> None:
-        self.views: Views = {}
-        self._members = members
+    def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[Phase]) -> None:
+        self.layout: Optional[Layout] = None
+        self._queries = queries
         self._port = topology.driver_config["port"]
         self._epmd_port: int = topology.driver_config["epmd_port"]
-        self._grow: bool = topology.driver_config["grow"]
         self._silent_is_dead = topology.policy.silent_is_dead
-        names = [phase.name for phase in members.phases]
-        self._before_it_answers = frozenset(names[: names.index(HANDSHAKE)])
+        names = [phase.name for phase in phases]
+        self._phases_before_handshake = frozenset(names[: names.index(HANDSHAKE)])
 
-    async def complete(self, seen: Observation, desired: Sequence[Node]) -> Observation:
-        """Return the observation with its member table."""
-        self.views = views = cast(Mapping[str, RabbitView], seen.views)
-        main = main_of(views)
-        if not main:
-            return seen
-        names = frozenset(node.name for node in desired)
-        others_declare = any(view.declared for view in views.values() if view is not main)
-        views = with_losses(views, main, await self._declared(main) if others_declare else {})
-        lost = emptied(views, main)
-        self.views = views = without_links(views, lost)
-        main = views[main.observer]
-        going = sorted(((main.peers | {main.observer}) - names) | lost)
-        asked = (self._departing(name, seen, main, lost) for name in going)
-        missing = dict(zip(going, await asyncio.gather(*asked)))
-        table = table_of(views, main, names, missing, await self._replica_status(main, names))
-        return replace(seen, views=views, member_table=table)
+    async def complete(self, views: Views, failures: Mapping[str, Unreachable], desired: frozenset[str]) -> Observation:
+        """Return the observation with its member table.
 
-    async def _replica_status(self, main: RabbitView, desired: frozenset[str]) -> ReplicaStatus:
-        """Determine which members need replicas and which queues lack a quorum. A lone node is not queried."""
-        members = main.peers | {main.observer}
-        if not main.peers:
-            return NO_QUEUES
-        reported = [
-            view.replicas for view in self.views.values() if view.replicas and view.peers | {view.observer} == members
-        ]
-        call = replica_status_call(desired, self._grow)
+        :param views: of all Erlang nodes that responded, whether RabbitMQ runs on them or not.
+        :param failures: why the other nodes did not respond.
+        """
+        inactive = {name: view for name, view in views.items() if view.state != RUNNING}
+        running = {name: view for name, view in views.items() if name not in inactive}
+        unreachable = {
+            **failures,
+            **{name: Unreachable(messages.why_inactive(view)) for name, view in inactive.items()},
+        }
+        if not running:
+            self.layout = None
+            return Observation({}, unreachable)
+        proved = await asyncio.gather(*(self._prove_quorum(view, running) for view in running.values()))
+        self.layout = layout = await self._with_definitions(Layout(dict(zip(running, proved))))
+        forgotten = layout.forgotten.union(name for name, view in inactive.items() if _is_stale(view, layout.main))
+        unreachable.update(dict.fromkeys(forgotten, Unreachable(messages.FORGOTTEN)))
+
+        # A member that was not read, such as one outside policy.scope, may still run replicas.
+        unread = layout.main.members - views.keys() - failures.keys()
+        hosts = unread | _reached_by_main(layout)
+        leaving = sorted((layout.main.members - desired) | layout.emptied)
+        departing = asyncio.gather(*(self._departing(name, layout, hosts, unreachable) for name in leaving))
+        found, replicas = await asyncio.gather(departing, self._replica_status(layout, hosts, desired))
+        table = table_of(layout, desired, dict(zip(leaving, found)), replicas, forgotten)
+        return Observation(_without_links_to_outside(layout), unreachable, table)
+
+    async def _prove_quorum(self, view: RabbitView, views: Views) -> RabbitView:
+        """Have a member call its peers, unless too few of them respond for a quorum."""
+        peers = mutual_peers(view, views)
+        if not peers or not is_majority(view, peers):
+            return view
         try:
-            replicas = reported[0] if reported else replica_status_in(await self._members.call(main.observer, call))
-        except (UnreachableError, BadRpc):
-            return NO_QUEUES
-        return replace(replicas, lacking=replicas.lacking & members & self.views.keys())
+            return await self._queries.prove_quorum(view, peers)
+        except UnreachableError:
+            return replace(view, reached=frozenset())
 
-    async def _declared(self, main: RabbitView) -> dict[str, int]:
+    async def _with_definitions(self, layout: Layout) -> Layout:
+        """Add the definitions of each cluster if they decide which cluster counts, or whether a lone node may join."""
+        views = layout.views.values()
+        clusters = {(view.cluster_id, view.members): view for view in views if view.peers}
+        if len(clusters) < 2 and not any(view.data or view.definitions for view in views):
+            return layout
+        known = dict(zip(clusters, await asyncio.gather(*map(self._definitions, clusters.values()))))
+        return Layout(
+            {
+                name: replace(view, definitions=known.get((view.cluster_id, view.members), view.definitions))
+                for name, view in layout.responding.items()
+            }
+        )
+
+    async def _definitions(self, member: RabbitView) -> Optional[frozenset[Definition]]:
         try:
-            return definitions_in(await self._members.call(main.observer, script_call(CLUSTER_DEFINITIONS)))
-        except (UnreachableError, BadRpc):
-            return {}
+            return await self._queries.definitions(member)
+        except UnreachableError:
+            return None
 
-    async def _departing(self, name: str, seen: Observation, main: RabbitView, lost: frozenset[str]) -> Departing:
-        witnesses = [one for one, view in sorted(self.views.items()) if name in view.peers and one != name]
+    async def _replica_status(self, layout: Layout, hosts: frozenset[str], desired: frozenset[str]) -> ReplicaStatus:
+        """Query the state of the replicas. A lone node whose queues are all idle has no other replicas."""
+        if not layout.main.peers and not layout.main.data:
+            return ReplicaStatus()
+        try:
+            return await self._queries.replica_status(layout.main, hosts, desired & layout.running)
+        except UnreachableError as error:
+            return ReplicaStatus(error=error.reason)
+
+    async def _departing(
+        self, name: str, layout: Layout, hosts: frozenset[str], unreachable: Mapping[str, Unreachable]
+    ) -> Departing:
+        witnesses = [view for view in layout.inside.values() if name in view.peers]
         if not witnesses:
-            return Departing("no member lists it")
+            return Departing("no other member responds")
         try:
-            only = at_risk_in(await self._members.call(witnesses[0], at_risk_call(name, lost)))
-        except (UnreachableError, BadRpc) as error:
-            return Departing(f"{witnesses[0]} does not say what only it has: {error.reason}")
-        return Departing(await self._why_alive(name, seen, witnesses), only)
+            # While there is a blocker, nothing is removed and the query may hang.
+            is_blocked = bool(blocker_of(layout).text)
+            only = () if is_blocked else await self._queries.at_risk(witnesses[0], hosts, name, name in layout.emptied)
+        except UnreachableError as error:
+            return Departing(f"it is unknown which queues depend on it: {error.reason}", None)
+        if name in layout.responding:
+            return Departing(messages.RUNS_OUTSIDE, only)
+        return Departing(await self._why_alive(name, unreachable.get(name), witnesses), only)
 
-    async def _why_alive(self, name: str, seen: Observation, witnesses: Sequence[str]) -> str:
-        """Return why a member may still be alive, or an empty string if it is known to be down."""
-        for one in witnesses:
-            if name in self.views[one].linked:
-                return f"{one} lists it as running"
-        why = seen.unreachable.get(name)
+    async def _why_alive(self, name: str, why: Optional[Unreachable], witnesses: Sequence[RabbitView]) -> str:
+        """Return why an unresponsive member may still be alive, or an empty string if it is known to be down."""
+        for witness in witnesses:
+            if name in witness.linked:
+                return f"{witness.observer} lists it as running"
         if not why:
-            return "it was not asked"
-        if await self._is_there(name, why):
+            return "it was not queried"
+        if await self._may_hang(name, why):
             # A hanging node still accepts connections, and would find itself forgotten when it resumes.
-            return f"something is there: {why.reason}"
+            return f"its process still exists: {why.reason}"
         is_gone = why.is_down and why.phase in (PORT, PortForwardError.phase)
         if self._silent_is_dead or (is_gone and why.phase == PortForwardError.phase):
             return ""
         if not is_gone:
             return _UNCONFIRMED.format(why.reason)
         if len(witnesses) < _WITNESSES:
-            return _UNCONFIRMED.format(f"{len(witnesses)} member runs that could ask its host, and two have to")
-        return await self._why_not_gone(name, witnesses)
+            return _UNCONFIRMED.format(f"{_WITNESSES} members must probe its host, and only {len(witnesses)} runs")
+        for witness in witnesses[:_WITNESSES]:
+            if not await self._confirms_gone(witness, name):
+                return _UNCONFIRMED.format(f"{witness.observer} probed its host and got no clear response")
+        return ""
 
-    async def _is_there(self, name: str, why: Unreachable) -> bool:
+    async def _may_hang(self, name: str, why: Unreachable) -> bool:
         """Return True if an unresponsive node may merely be hanging.
 
         A node that has hung for long accepts no more connections, but its epmd still knows it, or its host refuses
         other connections.
         """
-        if why.silent or why.phase not in self._before_it_answers:
+        if why.silent or why.phase not in self._phases_before_handshake:
             return True
         if why.is_down or why.phase != PORT:
             return False
         return not self._port or await _is_up(name.partition("@")[2], self._epmd_port)
 
-    async def _why_not_gone(self, name: str, witnesses: Sequence[str]) -> str:
-        """Have other members probe a member's host. Return an empty string if they confirm that it is down."""
-        call = is_gone_call(name, self._port, self._epmd_port, _HOST)
-        for one in witnesses[:_WITNESSES]:
-            try:
-                answer = await self._members.call(one, call, 2 * _HOST)
-            except (UnreachableError, BadRpc) as error:
-                answer = error.reason
-            if answer != GONE:
-                return _UNCONFIRMED.format(f"{one} asked its host, which gives no clear answer")
-        return ""
+    async def _confirms_gone(self, witness: RabbitView, name: str) -> bool:
+        try:
+            return await self._queries.is_gone(witness, name)
+        except UnreachableError:
+            return False
+
+
+def _is_stale(inactive: RabbitView, main: RabbitView) -> bool:
+    """Return True if a stopped or booting node lists members that have a quorum and no longer list it."""
+    was_forgotten = has_quorum(main) and main.peers and inactive.observer not in main.members
+    return bool(was_forgotten and inactive.state in ("stopped", "booting") and inactive.peers & main.members)
+
+
+def _reached_by_main(layout: Layout) -> frozenset[str]:
+    main = layout.main
+    return layout.running if main.reached is None else main.reached | {main.observer}
+
+
+def _without_links_to_outside(layout: Layout) -> Views:
+    """Return the views, in which a member counts as down if the node of its name is not in the cluster."""
+    return {
+        name: replace(view, down=view.down | view.peers.intersection(layout.outside))
+        if name in layout.related
+        else view
+        for name, view in layout.views.items()
+    }
 
 
 async def _is_up(host: str, port: int) -> bool:
     """Return True if a host accepts or refuses a connection. A host that is down does neither."""
-    deadline = asyncio.get_running_loop().time() + _HOST
+    deadline = asyncio.get_running_loop().time() + HOST_TIMEOUT
     try:
         for address in await resolve_host(host, deadline, UnreachableError):
             (await dial(address, port, deadline)).close()

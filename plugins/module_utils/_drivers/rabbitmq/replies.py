@@ -1,12 +1,15 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses the replies of RabbitMQ nodes into immutable data. No I/O."""
+"""Parses the replies of RabbitMQ nodes into immutable data. No I/O.
+
+Each parser raises ``UnreachableError`` if the reply has an unexpected shape.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Any, Mapping, Optional
+from typing import Any, Mapping, NamedTuple, Optional
 
 from ..._erldist.terms import parse_node_names
 from ..._model.errors import UnreachableError
@@ -15,45 +18,84 @@ from ..._model.observation import View
 from ..common.beam.table_systems import RABBITMQ
 
 MNESIA, KHEPRI = "mnesia", "khepri"
-_STOPPED, _UNKNOWN, _JOINED = "stopped", "unknown", "joined"
+RUNNING = "running"
+INACTIVE_STATES = ("absent", "stopped", "booting", "pause_minority", "pause_if_all_down", "autoheal")
+REPLICA_PROBLEMS = (
+    "no_quorum",
+    "no_leader",
+    "not_member",
+    "not_in_coordinator",
+    "missing",
+    "stopped",
+    "learner",
+    "unknown",
+)
+
+
+class Definition(NamedTuple):
+    """A virtual host, user, policy, queue or other definition. ``value`` is a hash."""
+
+    kind: str
+    name: str
+    value: int
+
+
+class ReplicaProblem(NamedTuple):
+    """A replica that cannot vote, or a queue without a quorum.
+
+    ``problem``: one of REPLICA_PROBLEMS, see ``scripts/replica_status.erl``. ``queue``: such as ``queue:shop/orders``,
+    ``stream:shop/log`` or ``coordinator:/``.
+    """
+
+    problem: str
+    node: str
+    queue: str
 
 
 @dataclass(frozen=True)
 class ReplicaStatus:
     """The state of the quorum queues and streams of a cluster.
 
-    ``lacking``: the members that lack a replica. ``stuck``: how many queues and streams have no majority of their
-    replicas running. ``named``: the names of a few of those queues and streams. ``held``: the number of
-    queues and of streams with a replica on each running member.
+    ``lacking``: the members that lack a replica. ``held``: the number of queues and of streams with a replica on each
+    running member. ``error``: why the state is unknown, if it is.
     """
 
     lacking: frozenset[str] = frozenset()
-    stuck: int = 0
-    named: tuple[str, ...] = ()
+    problems: tuple[ReplicaProblem, ...] = ()
     held: Mapping[str, Mapping[str, int]] = field(default_factory=dict, compare=False)
-
-
-NO_QUEUES = ReplicaStatus()
+    error: str = ""
 
 
 @dataclass(frozen=True)
 class RabbitView(View):
     """The view of a RabbitMQ node.
 
-    ``version``: such as 3.10.8. ``store``: MNESIA or KHEPRI. ``alarms``: the resources that any member is short of.
-    ``drained``: the node is in maintenance mode and serves no clients. ``replicas``: None if it was not queried.
+    ``state``: RUNNING or one of INACTIVE_STATES. An inactive node reports at most its ``peers``. ``version``: such as
+    3.10.8. ``store``: MNESIA or KHEPRI. ``cluster_id``: empty if the node has no id that tells clusters apart.
+    ``alarms``: the resources that any member is short of. ``drained``: the node is in maintenance mode.
 
-    Only a node without peers has ``data``, which joining would delete, and ``declared``, the definitions that the
-    cluster must also have. ``declared`` maps a description of each definition to a hash of its value.
+    ``reached``: the peers that it has just called, None if it was not asked to. ``has_leader``: False if it could not
+    call the leader of Khepri then.
+
+    ``data``: the queues with messages, and the like, of a node without peers. ``definitions``: None unless they were
+    queried. For a node without peers they exclude the defaults, and ``digest`` changes with any of them.
     """
 
+    state: str = RUNNING
     version: str = ""
     store: str = MNESIA
-    data: frozenset[str] = frozenset()
-    declared: Mapping[str, int] = field(default_factory=dict)
+    cluster_id: str = ""
     alarms: frozenset[str] = frozenset()
     drained: bool = False
-    replicas: Optional[ReplicaStatus] = None
+    reached: Optional[frozenset[str]] = None
+    has_leader: bool = True
+    data: frozenset[str] = frozenset()
+    definitions: Optional[frozenset[Definition]] = None
+    digest: int = 0
+
+    @property
+    def members(self) -> frozenset[str]:
+        return self.peers | {self.observer}
 
     @property
     def series(self) -> str:
@@ -61,78 +103,97 @@ class RabbitView(View):
 
 
 def view_in(observer: str, answer: Any) -> RabbitView:
-    """Parse the reply to the view query.
-
-    :raises UnreachableError: RabbitMQ does not run there, or the answer has an unexpected shape.
-    """
-    if answer == _STOPPED:
-        raise UnreachableError(
-            f"RabbitMQ does not run on {observer}, although its Erlang does: rabbitmqctl start_app (after "
-            "rabbitmqctl reset if the members have forgotten it)"
+    """Parse the reply of ``node_status.erl``."""
+    if _is_tuple(answer, 2) and answer[0] in INACTIVE_STATES:
+        return RabbitView(
+            observer, parse_node_names(answer[1], "its list of members") - {observer}, state=str(answer[0])
         )
-    if not isinstance(answer, tuple) or len(answer) != 7:
-        raise UnreachableError("its answer to the query for its view is malformed")
-    version, store, members, running, parted, alarms, drained = answer
-    known = parse_node_names(members, "its list of members") - {observer}
-    linked = parse_node_names(running, "its list of running members") & known
-    partitions: Optional[frozenset[str]] = (
-        None if parted == _UNKNOWN else parse_node_names(parted, "its list of partitions")
-    )
+    if not _is_tuple(answer, 8):
+        raise UnreachableError("its reply to the status query is malformed")
+    version, store, cluster_id, members, running, partitioned, alarms, drained = answer
+    peers = parse_node_names(members, "its list of members") - {observer}
+    # Mnesia also reports a partition from a node that it has forgotten.
+    partitions = None if partitioned == "unknown" else parse_node_names(partitioned, "its list of partitions") & peers
     return RabbitView(
         observer=observer,
-        peers=known,
-        down=known - linked,
+        peers=peers,
+        down=peers - parse_node_names(running, "its list of running members"),
         table=TableReport(RABBITMQ, partitions),
-        version=text_in(version),
+        version=_text_in(version),
         store=str(store),
+        cluster_id=_text_in(cluster_id),
         drained=drained == "true",
-        alarms=frozenset(map(text_in, alarms if isinstance(alarms, list) else ())),
+        alarms=frozenset(map(_text_in, alarms if isinstance(alarms, list) else ())),
     )
 
 
-def with_own(view: RabbitView, answer: Any) -> RabbitView:
-    """Add to the view of a node without peers the data and definitions that the node holds.
-
-    :raises UnreachableError: it has joined others meanwhile, or the answer has an unexpected shape.
-    """
-    if answer == _JOINED:
-        raise UnreachableError("it joined others while it was asked")
-    if not isinstance(answer, tuple) or len(answer) != 2:
-        raise UnreachableError("what it says of its own data is malformed")
-    data, declared = answer
-    return replace(view, data=data_in(data), declared=definitions_in(declared))
+def with_contents(view: RabbitView, answer: Any) -> RabbitView:
+    """Add the reply of ``lone_node_contents.erl`` to the view of a node without peers."""
+    if answer == "joined":
+        raise UnreachableError("it joined a cluster while it was being read")
+    if not _is_tuple(answer, 3) or not isinstance(answer[2], int):
+        raise UnreachableError("its report of its contents is malformed")
+    data = frozenset(f"{_text_in(kind)} {_text_in(name)}" for kind, name in _rows(answer[0], 2, "data"))
+    return replace(view, data=data, definitions=definitions_in(answer[1]), digest=answer[2])
 
 
-def data_in(answer: Any) -> frozenset[str]:
-    """Parse a list of data into descriptions such as ``queue orders``.
+def with_proof(view: RabbitView, answer: Any) -> RabbitView:
+    """Add the reply of ``prove_quorum.erl`` to the view of a member."""
+    if not _is_tuple(answer, 2):
+        raise UnreachableError("its proof of a quorum is malformed")
+    return replace(
+        view, reached=parse_node_names(answer[0], "its list of reached members"), has_leader=answer[1] == "true"
+    )
 
-    :raises UnreachableError: the answer has an unexpected shape.
-    """
-    if not isinstance(answer, list) or not all(isinstance(pair, tuple) and len(pair) == 2 for pair in answer):
-        raise UnreachableError("its list of what it holds is malformed")
-    return frozenset(f"{text_in(kind)} {text_in(name)}" for kind, name in answer)
 
-
-def definitions_in(answer: Any) -> dict[str, int]:
-    """Parse a list of definitions, see ``declared`` of :class:`RabbitView`.
-
-    :raises UnreachableError: the answer has an unexpected shape.
-    """
-    if not isinstance(answer, list) or not all(isinstance(one, tuple) and len(one) == 3 for one in answer):
+def definitions_in(answer: Any) -> frozenset[Definition]:
+    """Parse the reply of ``cluster_definitions.erl``."""
+    rows = _rows(answer, 3, "definitions")
+    if not all(isinstance(value, int) for _kind, _name, value in rows):
         raise UnreachableError("its list of definitions is malformed")
-    if not all(isinstance(value, int) for _kind, _name, value in answer):
-        raise UnreachableError("its list of definitions has no numbers")
-    return {f"{text_in(kind)} {text_in(name)}": value for kind, name, value in answer}
+    return frozenset(Definition(_text_in(kind), _text_in(name), value) for kind, name, value in rows)
 
 
-def text_in(answer: Any) -> str:
-    """Parse a binary, or a string given as a list of characters or bytes.
+def queues_in(answer: Any) -> tuple[str, ...]:
+    """Parse a list of queues and streams into names such as ``queue:shop/orders``."""
+    return tuple(
+        f"{_text_in(kind)}:{_text_in(host)}/{_text_in(name)}" for kind, host, name in _rows(answer, 3, "queues")
+    )
 
-    :raises UnreachableError: the term is neither.
-    """
+
+def replica_status_in(answer: Any) -> ReplicaStatus:
+    """Parse the reply of ``replica_status.erl``."""
+    if not _is_tuple(answer, 3):
+        raise UnreachableError("its report of its replicas is malformed")
+    problems, counts = _rows(answer[1], 3, "replicas"), _rows(answer[2], 3, "replica counts")
+    are_numbers = all(isinstance(number, int) for row in counts for number in row[1:])
+    if not are_numbers or not all(problem in REPLICA_PROBLEMS for problem, _node, _queue in problems):
+        raise UnreachableError("its report of its replicas is malformed")
+    return ReplicaStatus(
+        parse_node_names(answer[0], "its list of members that lack replicas"),
+        tuple(
+            sorted(ReplicaProblem(str(problem), str(node), *queues_in([queue])) for problem, node, queue in problems)
+        ),
+        {str(node): {"queues": queues, "streams": streams} for node, queues, streams in counts},
+    )
+
+
+def _is_tuple(term: Any, size: int) -> bool:
+    return isinstance(term, tuple) and len(term) == size
+
+
+def _rows(term: Any, size: int, what: str) -> list[Any]:
+    """Check that a term is a list of tuples of this size."""
+    if not isinstance(term, list) or not all(_is_tuple(row, size) for row in term):
+        raise UnreachableError(f"its list of {what} is malformed")
+    return term
+
+
+def _text_in(term: Any) -> str:
+    """Parse a binary, or a string given as a list of bytes."""
     try:
-        if isinstance(answer, (bytes, list)):
-            return bytes(answer).decode("utf-8", "replace")
+        if isinstance(term, (bytes, list)):
+            return bytes(term).decode("utf-8", "replace")
     except (TypeError, ValueError):
         pass
-    raise UnreachableError("it gave something else where a text was due")
+    raise UnreachableError("its reply has another type where text was expected")

@@ -1,51 +1,58 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The call builder and reply parsers that all Erlang scripts share. No I/O."""
+"""Builds the call that evaluates one of the Erlang scripts on a broker, and describes its failure."""
 
 from __future__ import annotations
 
-from typing import Any, Iterable
+import logging
+from typing import Any
 
 from ..._erldist.calls import RemoteCall
+from ..._erldist.errors import BadRpc
 from ..._erldist.terms import Atom
+from ..._model.errors import UnreachableError
 from ..common.beam.forms import script
 
+log = logging.getLogger(__name__)
 
-def script_call(source: str, **inputs: Any) -> RemoteCall:
+
+def script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
     """Build the call that evaluates a script on a broker.
 
     :param source: a constant of ``generated_scripts``.
-    :param inputs: the inputs that the script's file in ``scripts/`` documents. They are sent as terms, never as code.
+    :param purpose: what error messages call the script, such as "the status query".
+    :param inputs: the inputs that the script's file in ``scripts/`` documents. They are sent as terms, never as code. A
+        set is sent as a sorted list of node names.
     """
-    return script(source, {"Script@inputs": {Atom(name): value for name, value in inputs.items()}})
+    call = script(source, {"Script@inputs": {Atom(name): _term(value) for name, value in inputs.items()}})
+    call.text = purpose
+    return call
 
 
-def refused(answer: Any) -> str:
-    if answer == "aborted":
-        return "nothing was done: another run is changing this cluster"
-    if isinstance(answer, tuple) and answer[:1] == ("clients",):
-        return f"nothing was done: {answer[1]} of its clients could not be disconnected"
-    return f"RabbitMQ refuses it: {atoms_in(answer)}"
+def value_of(answer: Any) -> Any:
+    """Return the value of a query, or raise ``UnreachableError`` if the query failed on the node."""
+    if isinstance(answer, BadRpc):
+        raise UnreachableError(failure_text(answer))
+    return answer
 
 
-def is_undecided(answer: Any) -> bool:
-    """Return True if the change may still happen although the call has returned."""
-    return "timeout" in atoms_in(answer)
+def failure_text(error: BadRpc) -> str:
+    """Describe a failed script without Erlang's error term, which goes to the debug log."""
+    log.debug("%s", error.reason)
+    call = error.reason.rpartition(": ")[0] or "a call failed"
+    if error.missing:
+        return f"{call}, because this release of RabbitMQ has no function {error.missing}"
+    return f"{call}, as happens while RabbitMQ starts or stops. If it fails again, see the debug log"
 
 
-def atoms(names: Iterable[str]) -> list[Atom]:
-    return [Atom(name) for name in sorted(names)]
+def milliseconds(seconds: float) -> int:
+    return int(seconds * 1000)
 
 
-def atoms_in(answer: Any) -> str:
-    """Return the atoms of an answer for a message. Anything else could be user data."""
-    found: list[str] = []
-    rest: list[Any] = [answer]
-    while rest and len(found) < 6:
-        one = rest.pop(0)
-        if isinstance(one, tuple):
-            rest = [*one, *rest]
-        elif isinstance(one, str) and one.isprintable():
-            found.append(str(one))
-    return " ".join(found) or "something else than ok"
+def _term(value: Any) -> Any:
+    if isinstance(value, bool):
+        return Atom("true" if value else "false")
+    if isinstance(value, (set, frozenset)):
+        return [Atom(name) for name in sorted(value)]
+    return value

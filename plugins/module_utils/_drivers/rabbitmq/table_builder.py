@@ -1,155 +1,185 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the member table of RabbitMQ from the views of its nodes. No I/O.
+"""Builds the member table of RabbitMQ from one observation. No I/O.
 
-Each node has its own member list. The longest list counts, and nothing is changed while the lists differ.
+Each node has its own member list. Nothing is changed unless the members prove a quorum and their lists are equal.
 """
 
 from __future__ import annotations
 
-from dataclasses import replace
-from typing import Collection, Iterable, Mapping, NamedTuple, Optional
+from itertools import combinations
+from typing import Collection, Iterator, Mapping, NamedTuple, Optional
 
 from ..._model.member_table import DEAD, RUNS, SILENT, Details, Entry, MemberTable, quorum_of
+from ..._model.reasons import Reason
 from ..common.beam.table_systems import RABBITMQ
-from .replies import NO_QUEUES, RabbitView, ReplicaStatus
-
-Views = Mapping[str, RabbitView]
+from . import messages
+from .layout import Layout, has_data, has_quorum, is_cut_off
+from .replies import RabbitView, ReplicaStatus
 
 
 class Departing(NamedTuple):
-    """A member that is undesired or has lost its data.
+    """A member that is undesired or has lost its disk.
 
-    ``alive``: why it may still be alive, empty if it is known to be down.
-    ``sole_replicas``: what would be lost with it.
+    ``alive``: why it may still be alive, empty if it is known to be down. ``sole_replicas``: what would be lost with
+    it, None if the query for that failed.
     """
 
     alive: str
-    sole_replicas: tuple[str, ...] = ()
+    sole_replicas: Optional[tuple[str, ...]] = ()
 
 
-def main_of(views: Views) -> Optional[RabbitView]:
-    """Return a node of the largest cluster. Among lone nodes, prefer one whose data keeps it from joining another."""
-    return min(
-        views.values(),
-        key=lambda view: (-len(view.peers), not view.data, not view.declared, view.observer),
-        default=None,
-    )
+class Blocker(NamedTuple):
+    """Why nothing may be changed now. ``is_partition``: the cause is a partition."""
 
-
-def emptied(views: Views, main: RabbitView) -> frozenset[str]:
-    """Return the members that lost their data: the cluster lists them, and they list no peers."""
-    return frozenset(name for name in main.peers if name in views and not views[name].peers)
-
-
-def without_links(views: Views, names: frozenset[str]) -> Views:
-    """Return the views with these members marked as down, since they no longer take part in the cluster."""
-    return {name: replace(view, down=view.down | (view.peers & names)) for name, view in views.items()}
-
-
-def with_losses(views: Views, main: RabbitView, declared: Mapping[str, int]) -> Views:
-    """Return the views with ``holds`` set to what each lone node would lose by joining.
-
-    :param declared: the definitions in the cluster of ``main``.
-    """
-    return {
-        name: replace(view, holds=view.data | _not_in({} if view is main else declared, view.declared))
-        for name, view in views.items()
-    }
-
-
-def _not_in(declared: Mapping[str, int], own: Mapping[str, int]) -> frozenset[str]:
-    """Return the node's own definitions that the cluster lacks or defines differently."""
-    return frozenset(
-        f"{what} (another one than the cluster has)" if what in declared else what
-        for what, value in own.items()
-        if declared.get(what) != value
-    )
+    text: str = ""
+    is_partition: bool = False
 
 
 def table_of(
-    views: Views,
-    main: RabbitView,
+    layout: Layout,
     desired: frozenset[str],
-    missing: Mapping[str, Departing],
-    replicas: ReplicaStatus = NO_QUEUES,
+    departing: Mapping[str, Departing],
+    replicas: ReplicaStatus = ReplicaStatus(),  # noqa: B008 - it is immutable
+    forgotten: Collection[str] = (),
 ) -> MemberTable:
     """Build the member table.
 
-    :param main: see :func:`main_of`.
-    :param missing: the members that are undesired or have lost their data.
+    :param forgotten: the nodes with a stale member list, whether RabbitMQ runs on them or not.
     """
-    names = sorted({main.observer, *main.peers})
-    inside = {name: views[name] for name in names if name in views and _is_inside(views[name], main)}
-    entries = tuple(_entry(name, inside, missing.get(name)) for name in names)
-    strangers = {
-        name: f"it has RabbitMQ {view.version}, and the cluster {main.version}: a node joins its own series alone"
-        for name, view in views.items()
-        if name not in names and view.series != main.series
+    main, inside = layout.main, layout.inside
+    blocker = blocker_of(layout)
+    barred = {
+        **dict.fromkeys(forgotten, (Reason.OTHER_CLUSTER, messages.REJOIN_FORGOTTEN)),
+        **_barred(layout, departing),
     }
-    parted = _partition(inside.values())
+    joinable = frozenset(layout.outside.keys() - barred.keys())
     return MemberTable(
         RABBITMQ.name,
-        entries,
-        blocker=parted or _doubt(main, inside, len(names)),
-        missing=desired.difference(names),
-        foreign_nodes=strangers,
+        tuple(_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
+        blocker=blocker.text,
+        missing=desired - main.members,
         needs_leader=False,
-        is_partitioned=bool(parted),
-        needs_replicas=replicas.lacking.intersection(inside),  # a node that rejoins gets its replicas then
-        note=_note(inside.values(), replicas),
+        is_partitioned=blocker.is_partition,
+        needs_replicas=replicas.lacking & layout.running,  # a node that rejoins gets its replicas then
+        joinable=joinable,
+        barred=barred,
+        faults=tuple(_faults(replicas, main, joinable & desired)),
+        note="; ".join(_notes(inside.values())),
+        cluster_id=main.cluster_id,
+        established=bool(main.peers or main.data) and not layout.rival,
         details={name: Details(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()},
     )
 
 
-def _is_inside(view: RabbitView, main: RabbitView) -> bool:
-    """Return False for a node that lost its data: the other members still list it, but it lists none."""
-    return view is main or main.observer in view.peers
-
-
-def _entry(name: str, inside: Views, missing: Optional[Departing]) -> Entry:
-    names = (name, name.partition("@")[2])
-    if name in inside:
-        return Entry(name, name, RUNS, names, sole_replicas=missing.sole_replicas if missing else ())
-    if not missing:
-        return Entry(name, name, SILENT, names, why="the source lists it")
-    state = SILENT if missing.alive else DEAD
-    return Entry(name, name, state, names, why=missing.alive, sole_replicas=missing.sole_replicas)
-
-
-def _note(views: Collection[RabbitView], replicas: ReplicaStatus) -> str:
-    """Describe what impairs the cluster even when all members are present."""
-    alarms = sorted(frozenset().union(*(view.alarms for view in views)))
-    more = f" and {replicas.stuck - len(replicas.named)} more" if replicas.stuck > len(replicas.named) else ""
-    versions = sorted({view.version for view in views})
-    notes = [f"RabbitMQ takes no messages, since a member has too little {' and '.join(alarms)}"] if alarms else []
-    notes += [f"{', '.join(replicas.named)}{more} cannot work: most copies are not running"] if replicas.stuck else []
-    notes += [f"the members have different releases: {', '.join(versions)}"] if len(versions) > 1 else []
-    drained = sorted(view.observer for view in views if view.drained)
-    notes += (
-        [f"{', '.join(drained)}: in maintenance, so no clients are served (rabbitmq-upgrade revive)"] if drained else []
-    )
-    return "; ".join(notes)
-
-
-def _partition(views: Iterable[RabbitView]) -> str:
-    for view in views:
+def blocker_of(layout: Layout) -> Blocker:
+    """Return the first reason why the member list may be wrong or must not be changed."""
+    main, inside = layout.main, layout.inside.values()
+    for view in inside:
         if view.table and view.table.partitions:
-            return f"{view.observer} reports that it is parted from {', '.join(sorted(view.table.partitions))}"
-    return ""
-
-
-def _doubt(main: RabbitView, inside: Views, members: int) -> str:
-    """Return the ``blocker`` of :class:`MemberTable`."""
-    if len(inside) < quorum_of(members):
-        return f"{len(inside)} of {members} members run, and most have to"
-    everyone = main.peers | {main.observer}
-    for view in inside.values():
-        if view.peers | {view.observer} != everyone:
-            return f"{view.observer} and {main.observer} list different members"
+            return Blocker(f"{view.observer} reports a partition from {messages.some(view.table.partitions)}", True)
+    count, quorum = len(main.members), quorum_of(len(main.members))
+    if len(inside) < quorum:
+        return Blocker(
+            f"only {len(inside)} of {count} members run, and a quorum is {quorum}. Bring back "
+            f'{messages.some(main.members - layout.running)}, or see "Most members are gone" in {messages.GUIDE}'
+        )
+    if not any(map(has_quorum, inside)):
+        return Blocker(f"no member can prove a quorum: {next(_network_faults(layout), 'the member lists differ')}")
+    for view in layout.related.values():
+        if view.members != main.members:
+            return Blocker(str(messages.disagreement(view, main)))
         if view.store != main.store:
-            return f"{view.observer} keeps its members in {view.store}, and {main.observer} in {main.store}"
+            return Blocker(f"{view.observer} keeps its metadata in {view.store}, and {main.observer} in {main.store}")
         if view.table and view.table.partitions is None:
-            return f"{view.observer} did not say in time whether it is parted from others"
-    return ""
+            return Blocker(f"{view.observer} did not report in time whether it is partitioned")
+    partition = next(iter(_disagreements(layout).values()), "") or next(_network_faults(layout), "")
+    return Blocker(partition, bool(partition))
+
+
+def _network_faults(layout: Layout) -> Iterator[str]:
+    """Describe the members that respond to the driver, but not to each other. The most isolated member is first."""
+    probed = [view for view in layout.inside.values() if view.reached is not None]
+    for view in sorted(probed, key=lambda view: len(view.reached or ())):
+        unreached = (view.peers & layout.running).difference(view.reached or ())
+        if unreached:
+            yield f"{view.observer} cannot reach {messages.some(unreached)}. Repair the network between them"
+    for view in probed:
+        if not view.has_leader:
+            yield f"{view.observer} cannot reach a leader of the metadata store. If no election follows, see its log"
+
+
+def _disagreements(layout: Layout) -> dict[str, str]:
+    """Return the nodes of the main cluster that disagree with another one on who is a member or who runs."""
+    found: dict[str, str] = {}
+    for one, other in combinations(layout.related.values(), 2):
+        text = messages.disagreement(one, other)
+        if text:
+            found.setdefault(one.observer, text)
+            found.setdefault(other.observer, text)
+    return found
+
+
+def _barred(layout: Layout, departing: Mapping[str, Departing]) -> dict[str, tuple[Reason, str]]:
+    """Return the responding nodes that cannot be brought into the cluster, each with its refusal."""
+    disagreements = _disagreements(layout)
+    if disagreements:
+        waiting = dict.fromkeys(layout.outside, f"no node joins while {next(iter(disagreements.values()))}")
+        return {name: (Reason.PARTITIONED, text) for name, text in {**waiting, **disagreements}.items()}
+    if layout.rival:
+        return dict.fromkeys(layout.views, (Reason.SPLIT, messages.tie(layout.main, layout.rival)))
+    refusals = {name: _refusal(view, layout, departing.get(name)) for name, view in layout.outside.items()}
+    return {name: refusal for name, refusal in refusals.items() if refusal}
+
+
+def _refusal(view: RabbitView, layout: Layout, departing: Optional[Departing]) -> Optional[tuple[Reason, str]]:
+    main = layout.main
+    if view.peers:
+        return Reason.SPLIT, messages.in_other_cluster(view, main, is_empty=has_data(main) and not has_data(view))
+    if view.definitions and not view.data and main.definitions is None:
+        return Reason.NO_ANSWER, f"{main.observer} did not report the definitions to compare. The next run tries again"
+    if view.data or layout.unshared(view):
+        return Reason.DATA, messages.would_lose(view.data, layout.unshared(view), main.definitions or ())
+    if departing and departing.sole_replicas is None:
+        return Reason.NO_ANSWER, f"{departing.alive}. The next run tries again"
+    if view.observer not in main.members and view.series != main.series:
+        versions = f"it runs RabbitMQ {view.version}, and the cluster runs {main.version}"
+        return Reason.OTHER_VERSION, f"{versions}. Install a {main.series} release on it"
+    return None
+
+
+def _entry(name: str, layout: Layout, departing: Optional[Departing]) -> Entry:
+    entry = Entry(
+        name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
+    )
+    command = f"rabbitmqctl forget_cluster_node {name}"
+    entry = entry._replace(to_remove=f"To remove it by hand, move its queues, stop it, and run on a member: {command}")
+    if name in layout.inside:
+        if is_cut_off(layout.inside[name]):
+            return entry._replace(why="it runs, and is cut off from the other members")
+        return entry._replace(state=RUNS)
+    if not departing:
+        return entry._replace(why="the source lists it")
+    return entry._replace(state=SILENT if departing.alive else DEAD, why=departing.alive)
+
+
+def _faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) -> Iterator[str]:
+    """Describe the queues and streams that tolerate fewer failures than their replicas suggest."""
+    if replicas.error:
+        yield f"the state of the quorum queues and streams is unknown: {replicas.error}"
+    # The join replaces the old replicas of a node.
+    yield from messages.replica_faults((one for one in replicas.problems if one.node not in joining), main.version)
+
+
+def _notes(views: Collection[RabbitView]) -> Iterator[str]:
+    """Describe what impairs the cluster without lowering the number of failures that it tolerates."""
+    alarms = sorted(frozenset().union(*(view.alarms for view in views)))
+    if alarms:
+        yield f"RabbitMQ blocks publishers, because a member has raised an alarm for {' and '.join(alarms)}"
+    versions = sorted({view.version for view in views})
+    if len(versions) > 1:
+        yield f"the members run different releases: {', '.join(versions)}"
+    drained = [view.observer for view in views if view.drained]
+    if drained:
+        yield f"{messages.some(drained)}: in maintenance mode, which serves no clients until rabbitmq-upgrade revive"

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The members keep one table of all of them, and hold data of which others may have no copy.
+"""The rules for clusters whose members hold data that other members may have no replica of.
 
-A node joins by itself, and loses what it had: so only one that has nothing does, as :class:`JoinsAloneRules` has it. A
-member leaves as :class:`VotingRules` has it, and only if nothing is lost with it that nobody else has.
+A node loses its contents when it joins, so the driver reports which nodes may join. A member leaves by the rules of
+:class:`VotingRules`, and only if no data is lost with it.
 """
 
 from __future__ import annotations
@@ -18,18 +18,12 @@ from ..._model.observation import Observation
 from ..._model.plan import CONNECT, Action
 from ..._model.reasons import Operation, Reason
 from ..base import Obstacle, is_loss_accepted, last_replica_obstacle, refuse_connect
-from ..links.joins_alone import JoinsAloneRules
 from .voting import VotingRules, member_to_call
-
-_JOINS = JoinsAloneRules(reversible=False)
 
 
 @dataclass(frozen=True)
 class DataTableRules(VotingRules):
-    """
-    accept_loss: the option of the policy.
-    replicated: what members hold replicas of, for messages.
-    """
+    """``accept_loss``: the option of the policy. ``replicated``: what members hold replicas of, for messages."""
 
     accept_loss: tuple[str, ...] = ()
     replicated: str = "data"
@@ -37,27 +31,26 @@ class DataTableRules(VotingRules):
     def additions(
         self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
     ) -> Iterator[Action]:
-        for action in _JOINS.additions(discovery, observation, wanted, staying):
-            obstacle = None
-            if action.kind == CONNECT:
-                obstacle = (
-                    self.removal_blocker(observation)
-                    or self._is_last(action.node, observation)
-                    or _obstacle(action.node, discovery, observation)
-                )
-            yield refuse_connect(action.node, *obstacle) if obstacle else action
-        yield from self._copies(observation, wanted)
-
-    def _copies(self, observation: Observation, wanted: frozenset[str]) -> Iterator[Action]:
-        """Members that lack copies of what others have are joined once more, which gives them these."""
+        """Join the nodes that may join, and then add replicas on the members that lack some."""
         table = observation.member_table
-        detail = f"it has no copy of some {self.replicated}"
-        for name in sorted(table.needs_replicas & wanted) if table else ():
+        if not table:
+            yield from (refuse_connect(node, Reason.NO_ANSWER, "it does not respond") for node in sorted(wanted))
+            return
+        seed = next((entry.name for entry in table.running if entry.name in wanted), None)
+        for node in sorted(wanted):
+            if node in table.barred:
+                yield refuse_connect(node, *table.barred[node])
+            elif node in table.joinable:
+                obstacle = self._join_obstacle(node, seed, discovery, observation)
+                join = Action(CONNECT, node, Reason.MISSING, seed, detail=f"{seed} does not list it as running")
+                yield refuse_connect(node, *obstacle) if obstacle else join
+            elif node not in table.by_name:
+                yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and cannot join until it responds")
+        for node in sorted((table.needs_replicas & wanted).difference(table.barred)):
             obstacle = self.removal_blocker(observation)
-            if obstacle:
-                yield refuse_connect(name, *obstacle)
-            else:
-                yield Action(CONNECT, name, Reason.MISSING, member_to_call(table, name), detail=detail)
+            detail = f"it has no replica of some {self.replicated}"
+            add_replicas = Action(CONNECT, node, Reason.MISSING, member_to_call(table, node), detail=detail)
+            yield refuse_connect(node, *obstacle) if obstacle else add_replicas
 
     def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb != CONNECT:
@@ -65,41 +58,53 @@ class DataTableRules(VotingRules):
         return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
 
     def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        return self._is_last(name, observation) or super().member_obstacle(name, observation)
+        return self._last_replica(name, observation) or super().member_obstacle(name, observation)
 
-    def _is_last(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Why the cluster would lose something with this member."""
+    def accepts_loss_of(self, name: str) -> bool:
+        """Return True if the policy accepts the loss of this data, such as ``queue:shop/orders``."""
+        return is_loss_accepted(name, self.accept_loss)
+
+    def _join_obstacle(
+        self, node: str, seed: Optional[str], discovery: Discovery, observation: Observation
+    ) -> Optional[Obstacle]:
+        """Return why a node that has nothing to lose does not join now."""
+        obstacle = self.removal_blocker(observation) or self._last_replica(node, observation)
+        if not obstacle and not seed:
+            return Obstacle(
+                Reason.NO_ANSWER, "the source lists no ready member that responds, so there is none to join"
+            )
+        return obstacle or _may_be_a_second_cluster(discovery, observation)
+
+    def _last_replica(self, name: str, observation: Observation) -> Optional[Obstacle]:
+        """Return the refusal if the cluster would lose data with this member."""
         entry = observation.member_table.by_name.get(name) if observation.member_table else None
         return last_replica_obstacle(entry.sole_replicas, self.accept_loss) if entry else None
 
-    def accepts_loss_of(self, copy: str) -> bool:
-        """Whether the policy accepts the loss of something that only one member has."""
-        return is_loss_accepted(copy, self.accept_loss)
-
     def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
-        if action.observer not in observation.views:
-            return Obstacle(Reason.CHANGING, f"{action.observer}, which was to do it, gives no answer any more")
+        table = observation.member_table
+        if not table or action.observer not in table.alive:
+            return Obstacle(Reason.CHANGING, f"{action.observer}, which was to make the change, no longer responds")
         if action.kind != CONNECT:
             return super()._held_back(action, observation)
-        view, table = observation.views.get(action.node), observation.member_table
-        lacks_copies = table and action.node in table.needs_replicas
-        if not view or view.holds or (view.peers and not lacks_copies):
-            return Obstacle(Reason.CHANGING, "by now it gives no answer, has data, or is in a cluster")
-        return self.removal_blocker(observation)
+        if action.node not in table.joinable | table.needs_replicas:
+            return Obstacle(Reason.CHANGING, "it has stopped responding, received data or joined a cluster meanwhile")
+        return self.removal_blocker(observation) or self._last_replica(action.node, observation)
 
 
-def _obstacle(node: str, discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
-    """Why a node that has nothing does not join now."""
-    table = observation.member_table
-    if not table:
+def _may_be_a_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
+    """Return a refusal if the join would create a cluster, while an unseen node may already be in one."""
+    if observation.member_table and len(observation.member_table.entries) > 1:
         return None
-    if node in table.foreign_nodes:
-        return Obstacle(Reason.OTHER_VERSION, table.foreign_nodes[node])
-    if len(table.entries) > 1:
-        return None
-    unseen = [one.name for one in discovery.nodes if one.name not in observation.views]
+    unseen = discovery.names.difference(observation.views)
     if unseen:
-        return Obstacle(Reason.UNSEEN, f"{min(unseen)} does not answer, and may be the cluster to join")
+        return Obstacle(
+            Reason.UNSEEN,
+            f"{min(unseen)} does not respond, and may belong to the cluster. No cluster is created until it responds "
+            "or the source drops it",
+        )
     if discovery.status != COMPLETE:
-        return Obstacle(Reason.PARTIAL, "the source did not list all nodes, and another one may be the cluster to join")
+        return Obstacle(
+            Reason.PARTIAL,
+            "the source did not list all nodes. No cluster is created until it does, since one may exist",
+        )
     return None

@@ -7,6 +7,7 @@
 %% Inputs
 %%   node      the member that gets the replicas
 %%   members   the running members, which are locked against other changes
+%%   store     mnesia | khepri
 %%   grow      true to add a replica of every quorum queue and stream
 %% Result
 %%   ok        even if some replicas could not be added; replica_status.erl reports them
@@ -15,33 +16,35 @@
 %%   1. Find the stream coordinator's servers, and take the lock.
 %%   2. Store as pending the replicas that are missing on the node, if their queues have a quorum.
 %%   3. Replace each pending replica of the node with a new one, and store the replicas that remain pending.
-%%   4. With grow, add a replica of every quorum queue and stream.
+%%   4. With grow, add a replica of every quorum queue and stream that has a quorum. First remove its replicas on
+%%      forgotten nodes, which would raise the quorum and never vote.
 %%   5. Make the stream coordinator add the node now. By itself it takes up to half a minute.
 -module(add_replicas).
 -export([main/1]).
--import(cluster, [with_change_lock/2, wait_until/1]).
--import(queues, [has_replica_on/2, is_stream/1, find_quorum_queue/2]).
--import(lost_replicas, [missing_replicas/0, has_quorum/2, others_hold_all_messages/3, pending_replicas/0,
-                        save_pending_replicas/1, add_pending_replicas/1, stream_coordinators/2]).
+-import(cluster, [members/1, with_change_lock/2, wait_until/1, stream_coordinators/2]).
+-import(queues, [all_queues/0, quorum_queues/0, find_queue/2, find_quorum_queue/2, replica_nodes/1, has_replica_on/2,
+                 needs_majority/1, is_stream/1, delete_stream_replica/2]).
+-import(replica_states, [survey_replicas/1, replica_problem/3, has_quorum/2, others_hold_all_messages/3]).
+-import(pending, [pending_replicas/0, save_pending_replicas/1, add_pending_replicas/1]).
 
-main(#{node := Node, members := Members, grow := Grow}) ->
+main(#{node := Node, members := Members, store := Store, grow := Grow}) ->
     Coordinators = stream_coordinators(Members, Node),
     with_change_lock(Members, fun() ->
-        restore_replicas(Node),
-        Grow andalso grow_all(Node),
+        Survey = survey_replicas([Node | Members]),
+        restore_replicas(Node, Survey),
+        Grow andalso grow_all(Node, members(Store), Survey),
         Coordinators =:= [] orelse add_to_coordinator(Node, Coordinators),
         ok
     end).
 
-restore_replicas(Node) ->
+restore_replicas(Node, Survey) ->
     NodeName = atom_to_binary(Node, utf8),
-    Missing = missing_replicas(),
     add_pending_replicas([[NodeName, VHost, Name]
-                          || {ReplicaNode, {resource, VHost, _, Name}} <- Missing, ReplicaNode =:= Node,
-                             Queue <- find_quorum_queue(VHost, Name), has_quorum(Queue, Missing)]),
+                          || Queue <- quorum_queues(), replica_problem(Node, Queue, Survey) =:= missing,
+                             has_quorum(Queue, Survey), {resource, VHost, _, Name} <- [amqqueue:get_name(Queue)]]),
     Restore = fun
         ([PendingNodeName, VHost, Name]) when PendingNodeName =:= NodeName ->
-            restore_replica(Node, VHost, Name, Missing);
+            restore_replica(Node, VHost, Name, Survey);
         (_) ->
             pending
     end,
@@ -51,12 +54,12 @@ restore_replicas(Node) ->
     end.
 
 %% Return `done` if the replica was added or its queue no longer exists, and otherwise `pending`.
-restore_replica(Node, VHost, Name, Missing) ->
+restore_replica(Node, VHost, Name, Survey) ->
     case find_quorum_queue(VHost, Name) of
         [] ->
             done;
         [Queue] ->
-            case others_hold_all_messages(Node, Queue, Missing) andalso replace_replica(Node, VHost, Name) of
+            case others_hold_all_messages(Node, Queue, Survey) andalso replace_replica(Node, VHost, Name) of
                 true -> done;
                 false -> pending
             end
@@ -68,10 +71,37 @@ replace_replica(Node, VHost, Name) ->
     IsStillListed = lists:any(fun(Queue) -> has_replica_on(Node, Queue) end, find_quorum_queue(VHost, Name)),
     not IsStillListed andalso rabbit_quorum_queue:add_member(VHost, Name, Node, 5000) =:= ok.
 
-grow_all(Node) ->
-    rabbit_quorum_queue:grow(Node, <<".*">>, <<".*">>, all),
-    [rabbit_stream_queue:add_replica(VHost, Name, Node)
-     || Queue <- rabbit_amqqueue:list(), is_stream(Queue), {resource, VHost, _, Name} <- [amqqueue:get_name(Queue)]].
+grow_all(Node, Members, Survey) ->
+    [grow(Queue, Node, replica_nodes(Queue) -- Members)
+     || Queue <- all_queues(), needs_majority(Queue), not has_replica_on(Node, Queue), has_quorum(Queue, Survey)].
+
+grow(Queue, Node, []) ->
+    add_replica(Queue, Node);
+grow(Queue, Node, Forgotten) ->
+    {resource, VHost, _, Name} = amqqueue:get_name(Queue),
+    %% A queue refuses a change until the previous change is committed, and a stream restarts after each.
+    wait_until(fun() ->
+        lists:all(fun(Current) ->
+            case [Other || Other <- Forgotten, has_replica_on(Other, Current)] of
+                [] -> add_replica(Current, Node) =:= ok;
+                [Other | _] -> delete_replica(Current, Other), false
+            end
+        end, find_queue(VHost, Name))
+    end).
+
+add_replica(Queue, Node) ->
+    {resource, VHost, _, Name} = amqqueue:get_name(Queue),
+    case is_stream(Queue) of
+        true -> rabbit_stream_queue:add_replica(VHost, Name, Node);
+        false -> rabbit_quorum_queue:add_member(VHost, Name, Node, 5000)
+    end.
+
+delete_replica(Queue, Node) ->
+    {resource, VHost, _, Name} = amqqueue:get_name(Queue),
+    case is_stream(Queue) of
+        true -> delete_stream_replica(Queue, Node);
+        false -> rabbit_quorum_queue:delete_member(VHost, Name, Node)
+    end.
 
 add_to_coordinator(Node, Coordinators) ->
     wait_until(fun() ->

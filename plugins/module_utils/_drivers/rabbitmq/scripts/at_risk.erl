@@ -5,16 +5,18 @@
 %% Reports the queues and streams that would be lost with a node. Runs on another member, and changes nothing.
 %%
 %% Inputs
-%%   node            the member that would be removed
-%%   emptied_nodes   the members that have already lost their replicas, and will rejoin
+%%   node         the member that would be removed
+%%   members      the running members
+%%   is_emptied   true if the node has already lost its replicas, and will rejoin
 %% Result
 %%   [{Kind, VHost, Name}]   sorted; Kind is <<"queue">> or <<"stream">>
 %% Steps
-%%   1. List the queues and streams with a replica on the node, except exclusive queues.
-%%   2. Keep each that has no other running replica, or that needs a majority and has none running.
+%%   1. Determine which replicas can vote now.
+%%   2. List the queues and streams with a replica on the node, except exclusive queues.
+%%   3. Keep each that has no other running replica, or that needs a majority and would have none.
 -module(at_risk).
 -export([main/1]).
--import(queues, [queues_at_risk/2]).
+-import(replica_states, [survey_replicas/1, queues_at_risk/3]).
 
-main(#{node := Node, emptied_nodes := EmptiedNodes}) ->
-    queues_at_risk(Node, EmptiedNodes).
+main(#{node := Node, members := Members, is_emptied := IsEmptied}) ->
+    queues_at_risk(Node, IsEmptied, survey_replicas(Members)).

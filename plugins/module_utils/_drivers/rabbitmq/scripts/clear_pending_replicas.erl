@@ -16,7 +16,7 @@
 -module(clear_pending_replicas).
 -export([main/1]).
 -import(cluster, [with_change_lock/2]).
--import(lost_replicas, [pending_replicas/0, save_pending_replicas/1]).
+-import(pending, [pending_replicas/0, save_pending_replicas/1]).
 
 main(#{node := Node, members := Members}) ->
     with_change_lock(Members, fun() ->

@@ -9,7 +9,8 @@
 %% Result
 %%   [{Kind, Name, Hash}]
 %% Steps
-%%   1. List the virtual hosts, users, permissions, policies, parameters and exchanges, and hash the value of each.
+%%   1. List the virtual hosts, users, permissions, policies, parameters, exchanges, queues and bindings, and hash the
+%%      value of each.
 -module(cluster_definitions).
 -export([main/1]).
 -import(contents, [definitions/0]).

@@ -22,7 +22,7 @@
 %%   {behind, [{Kind, VHost, Name}]}   the other replicas of this stream have not caught up
 %%   {copies_left, Count}              queues or streams still list a replica on the node
 %%   {not_stopped, Error}              RabbitMQ did not stop on the node
-%%   {failed, Reason}                  an exception while a running node was being removed
+%%   {failed, Reason}                  an exception
 %%   anything else                     an error of RabbitMQ
 %% Steps
 %%   1. Take the lock.
@@ -33,12 +33,16 @@
 %%   5. Remove the node's replicas, and wait until no queue or stream lists them.
 %%   6. Stop and reset a running node.
 %%   7. Forget the node. With Khepri, wait until this member has applied the change.
+%%   8. Remove the node from the stream coordinator. If that fails, replica_status.erl reports it.
 %%   If a step fails, a running node serves clients again.
 -module(forget).
 -export([main/1]).
--import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1]).
+-import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, stream_coordinators/2,
+                  remove_from_raft_group/2]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
--import(queues, [replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, queue_label/1, queues_at_risk/2]).
+-import(queues, [all_queues/0, replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, queue_label/1,
+                 delete_stream_replica/2]).
+-import(replica_states, [survey_replicas/1, queues_at_risk/3]).
 
 main(#{node := Node, members := Members, is_running := IsRunning} = Inputs) ->
     with_change_lock(Members, fun() ->
@@ -75,8 +79,9 @@ quorum_critical_queues(Node, Timeout) ->
         false -> rpc:call(Node, rabbit_quorum_queue, list_with_minimum_quorum_for_cli, [], Timeout)
     end.
 
-remove_if_safe(#{node := Node, accepted_loss := AcceptedLoss} = Inputs) ->
-    case [Label || Label <- queues_at_risk(Node, []), not is_accepted(Label, AcceptedLoss)] of
+remove_if_safe(#{node := Node, members := Members, accepted_loss := AcceptedLoss} = Inputs) ->
+    Survey = survey_replicas(Members),
+    case [Label || Label <- queues_at_risk(Node, false, Survey), not is_accepted(Label, AcceptedLoss)] of
         [] ->
             IsBehind = fun(Queue) -> is_stream(Queue) andalso not other_replicas_catch_up(Queue, Node) end,
             case lists:search(IsBehind, queues_to_preserve(Node, AcceptedLoss)) of
@@ -92,7 +97,7 @@ is_accepted({Kind, VHost, Name}, AcceptedLoss) ->
 
 %% Return the quorum queues and streams that have a replica on Node and must not be lost.
 queues_to_preserve(Node, AcceptedLoss) ->
-    [Queue || Queue <- rabbit_amqqueue:list(), needs_majority(Queue), has_replica_on(Node, Queue),
+    [Queue || Queue <- all_queues(), needs_majority(Queue), has_replica_on(Node, Queue),
               not is_accepted(queue_label(Queue), AcceptedLoss)].
 
 %% Wait until a majority of the other replicas has the offset that is the newest now. A new replica of a stream is
@@ -116,33 +121,33 @@ replication_state(Stream) ->
     try osiris_writer:query_replication_state(amqqueue:get_pid(Stream)) catch _:_ -> #{} end.
 
 %% A stream's list of replicas changes some time after its replicas do.
-remove_member(#{node := Node, store := Store, is_running := IsRunning, accepted_loss := AcceptedLoss,
-                timeout := Timeout}) ->
-    remove_replicas(Node, IsRunning),
-    Remaining = fun() ->
-        [Queue || Queue <- queues_to_preserve(Node, AcceptedLoss),
-                  can_remove_dead_stream_replicas() orelse IsRunning orelse not is_stream(Queue)]
-    end,
-    case {wait_until(fun() -> Remaining() =:= [] end), IsRunning} of
+remove_member(#{node := Node, members := Members, store := Store, is_running := IsRunning,
+                accepted_loss := AcceptedLoss, timeout := Timeout}) ->
+    remove_replicas(Node, AcceptedLoss),
+    Result = case {wait_until(fun() -> queues_to_preserve(Node, AcceptedLoss) =:= [] end), IsRunning} of
         {true, false} -> forget_node(Node, Store, Timeout);
         {true, true} -> reset_and_forget(Node, Store, Timeout);
-        {false, _} -> {copies_left, length(Remaining())}
-    end.
+        {false, _} -> {copies_left, length(queues_to_preserve(Node, AcceptedLoss))}
+    end,
+    Result =:= ok andalso remove_from_coordinator(Node, stream_coordinators(Members, Node)),
+    Result.
 
-%% On 3.10 a stream cannot remove its replica on a dead node.
-can_remove_dead_stream_replicas() ->
-    erlang:function_exported(rabbit_stream_queue, delete_all_replicas, 1).
-
-remove_replicas(Node, IsRunning) ->
+remove_replicas(Node, AcceptedLoss) ->
     rabbit_quorum_queue:shrink_all(Node),
-    case can_remove_dead_stream_replicas() of
-        true ->
-            rabbit_stream_queue:delete_all_replicas(Node);
-        false ->
-            [try rabbit_stream_queue:delete_replica(VHost, Name, Node) catch _:_ -> error end
-             || IsRunning, Queue <- rabbit_amqqueue:list(), is_stream(Queue),
-                {resource, VHost, _, Name} <- [amqqueue:get_name(Queue)]]
+    case erlang:function_exported(rabbit_stream_queue, delete_all_replicas, 1) of
+        true -> rabbit_stream_queue:delete_all_replicas(Node);
+        false -> [delete_stream_replica(Queue, Node)
+                  || Queue <- queues_to_preserve(Node, AcceptedLoss), is_stream(Queue)]
     end.
+
+%% forget_node/1 is what rabbitmqctl forget_cluster_node calls since 3.13. It does nothing on a member that does not run
+%% the coordinator, and fails during an election, so the removal from the Raft group follows in any case.
+remove_from_coordinator(_, []) ->
+    true;
+remove_from_coordinator(Node, Coordinators) ->
+    erlang:function_exported(rabbit_stream_coordinator, forget_node, 1)
+        andalso rabbit_stream_coordinator:forget_node(Node),
+    remove_from_raft_group(Node, Coordinators).
 
 %% A reset notifies the other members, deletes the node's data, and disconnects the node, also from this member.
 reset_and_forget(Node, Store, Timeout) ->

@@ -8,42 +8,60 @@
 %%   seed        the member to join
 %%   members     the running members, which are locked against other changes
 %%   is_listed   true if Mnesia still lists this node from before it lost its disk
+%%   digest      the digest of this node's definitions, when they were compared with the cluster's
 %%   timeout     milliseconds for each remote call
 %% Result
 %%   ok | {ok, already_member}
 %%   aborted            another change holds the lock
 %%   {clients, Count}   some clients could not be disconnected
-%%   not_alone          this node has peers or data by now
+%%   not_alone          this node has peers, data or other definitions by now
 %%   anything else      an error of RabbitMQ
 %% Steps
 %%   1. Take the lock.
 %%   2. Disconnect all clients. Otherwise a message that is confirmed after step 3 would be deleted.
-%%   3. Check again that this node has no peers and no data.
-%%   4. If this node is still listed, stop RabbitMQ here and have the seed forget this node.
-%%   5. Join. RabbitMQ 3 must be stopped for that and is started again; RabbitMQ 4 restarts by itself.
-%%   6. Serve clients again, whatever the result.
+%%   3. Check again that this node has no peers and no data, and that its definitions have not changed.
+%%   4. Delete this node's empty streams, and its servers of quorum queues and of the stream coordinator.
+%%   5. If this node is still listed, stop RabbitMQ here and have the seed forget this node.
+%%   6. Join. RabbitMQ 3 must be stopped for that and is started again; RabbitMQ 4 restarts by itself.
+%%   7. Serve clients again, whatever the result.
 -module(join).
 -export([main/1]).
 -import(cluster, [has_db_cluster/0, with_change_lock/2]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
--import(contents, [local_data/0]).
+-import(contents, [local_data/0, definitions/0, definitions_digest/1]).
+-import(queues, [all_queues/0, is_stream/1]).
 
-main(#{seed := Seed, members := Members, is_listed := IsListed, timeout := Timeout}) ->
-    with_change_lock(Members, fun() -> join_if_empty(Seed, IsListed, Timeout) end).
+main(#{seed := Seed, members := Members, is_listed := IsListed, digest := Digest, timeout := Timeout}) ->
+    with_change_lock(Members, fun() -> join_if_empty(Seed, IsListed, Digest, Timeout) end).
 
-join_if_empty(Seed, IsListed, Timeout) ->
+join_if_empty(Seed, IsListed, Digest, Timeout) ->
     {ok, [MajorVersion | _]} = application:get_key(rabbit, vsn),
     Maintenance = begin_maintenance(node(), Timeout),
     try
         Disconnected = disconnect_clients(node(), Maintenance, Timeout),
-        case {Disconnected, own_members(), local_data()} of
-            {ok, [_], []} -> forget_and_join(MajorVersion, IsListed, Seed, Timeout);
-            {ok, _, _} -> not_alone;
-            {Error, _, _} -> Error
+        case {Disconnected, own_members(), local_data(), definitions_digest(definitions())} of
+            {ok, [_], [], Digest} ->
+                delete_raft_servers(),
+                forget_and_join(MajorVersion, IsListed, Seed, Timeout);
+            {ok, _, _, _} ->
+                not_alone;
+            {Error, _, _, _} ->
+                Error
         end
     after
         try end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end
     end.
+
+%% With Khepri, the reset keeps these servers (4.2.5). They would start again under the names of the cluster's servers,
+%% each as the leader of a group of its own. A quorum queue is not deleted as a queue: if its server follows the
+%% cluster's leader, that would delete the cluster's queue. A stream has a unique id.
+delete_raft_servers() ->
+    [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false, <<"selfheal.cluster">>], 10000)
+     || Queue <- all_queues(), is_stream(Queue)],
+    [ra:force_delete_server(quorum_queues, {RaName, node()})
+     || {RaName, _} <- ra_directory:list_registered(quorum_queues)],
+    [ra:force_delete_server(coordination, {RaName, node()})
+     || {rabbit_stream_coordinator = RaName, _} <- ra_directory:list_registered(coordination)].
 
 forget_and_join(MajorVersion, IsListed, Seed, Timeout) ->
     Forget = fun() -> forget_this_node(Seed, Timeout) end,

@@ -8,20 +8,20 @@
 %%   store     mnesia | khepri
 %% Result
 %%   joined    the node has peers by now
-%%   {[{Kind, Name}], [{Kind, Name, Hash}]}   up to ten items of its data, and its definitions
+%%   {[{Kind, Name}], [{Kind, Name, Hash}], Digest}   up to ten items of its data, its definitions, and their digest
 %% Steps
 %%   1. Check that the node lists only itself.
-%%   2. List its data, and its definitions except the defaults that RabbitMQ creates at the first boot.
+%%   2. List its data, and its definitions except those that RabbitMQ creates from its configuration.
 -module(lone_node_contents).
 -export([main/1]).
 -import(cluster, [members/1]).
--import(contents, [local_data/0, definitions/0, hash/1, qualified/2]).
+-import(contents, [local_data/0, definitions/0, definitions_digest/1, definition/3, qualified/2]).
 
 main(#{store := Store}) ->
     case members(Store) of
         [_] ->
-            Defaults = default_definitions(),
-            {lists:sublist(local_data(), 10), definitions() -- Defaults};
+            Definitions = definitions(),
+            {lists:sublist(local_data(), 10), Definitions -- default_definitions(), definitions_digest(Definitions)};
         _ ->
             joined
     end.
@@ -32,6 +32,18 @@ default_definitions() ->
     {ok, Tags} = application:get_env(rabbit, default_user_tags),
     {ok, [Configure, Write, Read]} = application:get_env(rabbit, default_permissions),
     Grant = [{configure, Configure}, {write, Write}, {read, Read}, {user, User}, {vhost, VHost}],
-    [{<<"virtual host">>, VHost, 0},
-     {<<"user">>, User, hash([{user, User}, {tags, Tags}])},
-     {<<"permissions of">>, qualified(User, VHost), hash(Grant)}].
+    ClusterName = rabbit_data_coercion:to_binary(application:get_env(rabbit, cluster_name, <<>>)),
+    [definition(<<"virtual host">>, VHost, []),
+     definition(<<"description of virtual host">>, VHost, <<"Default virtual host">>),
+     definition(<<"user">>, User, Tags),
+     definition(<<"permissions of">>, qualified(User, VHost), Grant),
+     definition(<<"global parameter">>, <<"cluster_name">>, ClusterName),
+     definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rabbit, cluster_tags, []))
+     | [definition(<<"default_queue_type of virtual host">>, Name, default_queue_type())
+        || Name <- rabbit_vhost:list_names()]].
+
+default_queue_type() ->
+    case erlang:function_exported(rabbit_queue_type, default_alias, 0) of
+        true -> rabbit_queue_type:default_alias();
+        false -> classic
+    end.

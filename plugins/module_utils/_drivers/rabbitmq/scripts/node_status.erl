@@ -7,35 +7,40 @@
 %% Inputs
 %%   timeout   milliseconds for the node monitor to report partitions
 %% Result
-%%   stopped   RabbitMQ does not run on this Erlang node
-%%   {Version, Store, Members, RunningMembers, Partitions | unknown, Alarms, IsDrained}
+%%   {State, Members}   RabbitMQ does not run. State is absent, stopped, booting, or the cluster_partition_handling mode
+%%                      that has stopped it. Members is empty if the node cannot read its list.
+%%   {Version, Store, ClusterId, Members, RunningMembers, Partitions | unknown, Alarms, IsDrained}
 %% Steps
 %%   1. Determine the metadata store. Before 4.2 it is Mnesia unless the feature flag khepri_db is on; 4.3 has only
 %%      Khepri.
-%%   2. Read the members, partitions, alarms and maintenance state, with functions that return at once even while a
-%%      peer is frozen (measured on 3.10, 4.0 and 4.3).
+%%   2. Read the members, partitions, alarms and maintenance state, without waiting for a frozen peer.
 -module(node_status).
 -export([main/1]).
--import(cluster, [members/1, connected_nodes/0]).
+-import(cluster, [has_db_cluster/0, members/1, connected_members/1]).
 
 main(#{timeout := Timeout}) ->
-    case erlang:function_exported(rabbit, is_running, 0) andalso rabbit:is_running() of
+    case erlang:function_exported(rabbit, is_running, 0) of
         false ->
-            stopped;
+            {absent, []};
         true ->
-            {ok, Version} = application:get_key(rabbit, vsn),
-            Store = metadata_store(),
-            Members = members(Store),
-            {Running, Partitions} = case Store of
-                mnesia -> {mnesia:system_info(running_db_nodes), partitions(Timeout)};
-                khepri -> {[Member || Member <- Members, lists:member(Member, connected_nodes())], []}
-            end,
-            Alarms = [atom_to_binary(Resource, utf8)
-                      || {{resource_limit, Resource, _}, _} <- rabbit_alarm:get_alarms()],
-            IsDrained = erlang:function_exported(rabbit_maintenance, is_being_drained_local_read, 1)
-                andalso rabbit_maintenance:is_being_drained_local_read(node()),
-            {Version, Store, Members, Running, Partitions, Alarms, IsDrained}
+            case rabbit:is_running() of
+                true -> running_status(Timeout);
+                false -> {inactive_state(), stored_members()}
+            end
     end.
+
+running_status(Timeout) ->
+    {ok, Version} = application:get_key(rabbit, vsn),
+    Store = metadata_store(),
+    Members = members(Store),
+    {Running, Partitions} = case Store of
+        mnesia -> {mnesia:system_info(running_db_nodes), partitions(Timeout)};
+        khepri -> {connected_members(Members), []}
+    end,
+    Alarms = [atom_to_binary(Resource, utf8) || {{resource_limit, Resource, _}, _} <- rabbit_alarm:get_alarms()],
+    %% On 3.10 only the oldest member has the maintenance table, so this "local" read hangs while that member does.
+    IsDrained = rpc:call(node(), rabbit_maintenance, is_being_drained_local_read, [node()], 250) =:= true,
+    {Version, Store, cluster_id(), Members, Running, Partitions, Alarms, IsDrained}.
 
 metadata_store() ->
     case erlang:function_exported(rabbit_mnesia, join_cluster, 2)
@@ -44,5 +49,32 @@ metadata_store() ->
         false -> khepri
     end.
 
+%% Return the id that RabbitMQ generates at its first boot and a node takes over when it joins, or <<>> if it proves
+%% nothing. Exported definitions may contain the id, so every node that loads them at boot would have the same one.
+cluster_id() ->
+    Id = rabbit_runtime_parameters:value_global(internal_cluster_id),
+    case is_binary(Id) andalso not rabbit_definitions:has_configured_definitions_to_load() of
+        true -> Id;
+        false -> <<>>
+    end.
+
 partitions(Timeout) ->
     try gen_server:call(rabbit_node_monitor, partitions, Timeout) catch _:_ -> unknown end.
+
+%% The node monitor registers rabbit_outside_app_process while it keeps RabbitMQ stopped because of a partition.
+inactive_state() ->
+    Handling = application:get_env(rabbit, cluster_partition_handling, ignore),
+    case {rabbit:is_booting(), is_pid(whereis(rabbit_outside_app_process)), Handling} of
+        {true, _, _} -> booting;
+        {_, true, {pause_if_all_down, _, _}} -> pause_if_all_down;
+        {_, true, _} when Handling =:= pause_minority; Handling =:= autoheal -> Handling;
+        _ -> stopped
+    end.
+
+%% Mnesia's list is in a file. Khepri can report its list only while its Ra server runs, as it does during a boot.
+stored_members() ->
+    Members = case has_db_cluster() of
+        true -> rpc:call(node(), rabbit_nodes, list_members, [], 1000);
+        false -> rpc:call(node(), rabbit_nodes, all, [], 1000)
+    end,
+    case is_list(Members) of true -> Members; false -> [] end.

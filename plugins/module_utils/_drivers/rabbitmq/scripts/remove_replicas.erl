@@ -11,10 +11,12 @@
 %%   node      the node that is about to join
 %%   members   the running members, which are locked against other changes
 %%   store     mnesia | khepri
+%%   timeout   milliseconds for each remote call
 %% Result
 %%   ok
 %%   aborted                another change holds the lock
-%%   not_alone              the node lists other members by now, or did not respond
+%%   not_alone              the node lists other members or has messages by now, or did not respond
+%%   {clients, Count}       some clients of the node could not be disconnected
 %%   no_leader              a quorum queue with a replica on the node has no leader
 %%   still_a_member         Khepri did not remove the node
 %%   {copies_left, Count}   quorum queues still list a replica on the node
@@ -27,21 +29,25 @@
 %%      other would make Khepri write the cluster's data to the node while RabbitMQ runs there.
 %%   5. Store the node's replicas as pending, for add_replicas.erl.
 %%   6. Remove the node from the queues and from the stream coordinator, and wait until no queue lists it.
+%%      RabbitMQ also deletes the node's own quorum queue of the same name, which the node has if it loads definitions
+%%      at boot. In that case, first disconnect its clients and check that these queues are still empty.
 -module(remove_replicas).
 -export([main/1]).
--import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1]).
+-import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1, stream_coordinators/2, remove_from_raft_group/2]).
+-import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
+-import(contents, [is_idle_quorum_queue/1]).
 -import(queues, [replica_nodes/1, has_replica_on/2, quorum_queues/0, find_quorum_queue/2]).
--import(lost_replicas, [missing_replicas/0, has_quorum/2, others_hold_all_messages/3, add_pending_replicas/1,
-                        stream_coordinators/2]).
+-import(replica_states, [survey_replicas/1, has_quorum_without/3, others_hold_all_messages/3]).
+-import(pending, [add_pending_replicas/1]).
 
-main(#{node := Node, members := Members, store := Store}) ->
+main(#{node := Node, members := Members} = Inputs) ->
     Coordinators = stream_coordinators(Members, Node),
-    with_change_lock(Members, fun() -> remove_if_alone(Node, Store, Coordinators) end).
+    with_change_lock(Members, fun() -> remove_if_alone(Inputs, Coordinators) end).
 
-remove_if_alone(Node, Store, Coordinators) ->
+remove_if_alone(#{node := Node, members := Members, store := Store, timeout := Timeout}, Coordinators) ->
     Queues = [Queue || Queue <- quorum_queues(), has_replica_on(Node, Queue)],
-    Missing = missing_replicas(),
-    WithQuorum = [Queue || Queue <- Queues, has_quorum(Queue, [{Node, amqqueue:get_name(Queue)} | Missing])],
+    Survey = survey_replicas(Members),
+    WithQuorum = [Queue || Queue <- Queues, has_quorum_without(Node, Queue, Survey)],
     HaveLeaders = wait_until(fun() -> lists:all(fun(Queue) -> has_leader(Queue, Node) end, WithQuorum) end),
     case members_listed_by(Node) of
         [Node] when not HaveLeaders ->
@@ -49,15 +55,38 @@ remove_if_alone(Node, Store, Coordinators) ->
         [Node] ->
             case Store =:= mnesia orelse remove_from_raft_group(Node, [{rabbitmq_metadata, node()}]) of
                 true ->
-                    Restorable = [Queue || Queue <- Queues, others_hold_all_messages(Node, Queue, Missing)],
+                    Restorable = [Queue || Queue <- Queues, others_hold_all_messages(Node, Queue, Survey)],
                     add_pending_replicas([[atom_to_binary(Node, utf8), VHost, Name]
                                           || {VHost, Name} <- queue_names(Restorable)]),
-                    delete_replicas(Node, queue_names(WithQuorum), Coordinators);
+                    Delete = fun() -> delete_replicas(Node, queue_names(WithQuorum), Coordinators) end,
+                    if_idle(namesakes(Node, WithQuorum, Timeout), Node, Timeout, Delete);
                 false ->
                     still_a_member
             end;
         _ ->
             not_alone
+    end.
+
+%% Return the Ra servers that Node has under the names of Queues.
+namesakes(Node, Queues, Timeout) ->
+    Registered = maps:from_list(erpc:call(Node, ra_directory, list_registered, [quorum_queues], Timeout)),
+    [{RaName, Node} || Queue <- Queues, {RaName, _} <- [amqqueue:get_pid(Queue)], is_map_key(RaName, Registered)].
+
+%% Run Delete while no client can publish to Servers, unless one of them has messages.
+if_idle([], _, _, Delete) ->
+    Delete();
+if_idle(Servers, Node, Timeout, Delete) ->
+    Maintenance = begin_maintenance(Node, Timeout),
+    try disconnect_clients(Node, Maintenance, Timeout) of
+        ok ->
+            case lists:all(fun(Server) -> is_idle_quorum_queue(Server) end, Servers) of
+                true -> Delete();
+                false -> not_alone
+            end;
+        Error ->
+            Error
+    after
+        end_maintenance(Node, Maintenance, Timeout)
     end.
 
 has_leader(Queue, EmptiedNode) ->
@@ -84,12 +113,3 @@ delete_replicas(Node, QueueNames, Coordinators) ->
         true -> ok;
         false -> {copies_left, length(Remaining())}
     end.
-
-%% Return true once Node is not a member of the group that Servers belong to.
-remove_from_raft_group(Node, [{RaName, _} | _] = Servers) ->
-    wait_until(fun() ->
-        case ra:remove_member(Servers, {RaName, Node}) of
-            {error, not_member} -> true;
-            Result -> element(1, Result) =:= ok
-        end
-    end).

@@ -2,53 +2,87 @@
 %% GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 %% SPDX-License-Identifier: GPL-3.0-or-later
 
-%% Reports the members that need replicas, and the queues without a quorum. Runs on a member, and changes nothing.
+%% Reports the members that need replicas, and the replicas that cannot vote. Runs on a member, and changes nothing.
 %%
 %% Inputs
-%%   nodes   the nodes to check
-%%   grow    true if each of the nodes needs a replica of every quorum queue and stream
+%%   nodes     the nodes that may need replicas
+%%   members   the running members
+%%   store     mnesia | khepri
+%%   grow      true if each of the nodes needs a replica of every quorum queue and stream
 %% Result
-%%   {NodesThatNeedReplicas, CountWithoutQuorum, [{VHost, Name}], [{Node, Queues, Streams}]}
-%%   The third element names up to three queues without a quorum. The fourth counts the replicas on each running node.
+%%   {NodesThatNeedReplicas, [{Problem, Node, {Kind, VHost, Name}}], [{Node, Queues, Streams}]}
+%%   Problem is no_quorum or no_leader (Node is then `none`), not_member, not_in_coordinator, or a problem of
+%%   shared/replica_states.erl. Kind is <<"queue">>, <<"stream">> or <<"coordinator">>. The last element counts the
+%%   replicas on each running member.
 %% Steps
-%%   1. Find the missing replicas, and divide the quorum queues and streams by whether they have a quorum.
+%%   1. Determine which replicas can vote now, and divide the quorum queues and streams by whether they have a quorum.
 %%   2. Select each node that lacks a replica of a queue with a quorum, or has a pending replica that can be restored.
-%%   3. Count the replicas.
+%%   3. List the problems, including the differences between the members and the stream coordinator's members.
+%%   4. Count the replicas.
 -module(replica_status).
 -export([main/1]).
--import(cluster, [connected_nodes/0]).
--import(queues, [replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, find_quorum_queue/2]).
--import(lost_replicas, [missing_replicas/0, has_quorum/2, others_hold_all_messages/3, pending_replicas/0]).
+-import(cluster, [members/1]).
+-import(queues, [all_queues/0, replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, find_quorum_queue/2,
+                 queue_label/1]).
+-import(replica_states, [survey_replicas/1, replica_problem/3, has_quorum/2, others_hold_all_messages/3]).
+-import(pending, [pending_replicas/0]).
 
-main(#{nodes := Nodes, grow := Grow}) ->
-    Missing = missing_replicas(),
-    Queues = rabbit_amqqueue:list(),
+main(#{nodes := Nodes, members := Running, store := Store, grow := Grow}) ->
+    #{nodes := Connected} = Survey = survey_replicas(Running),
+    Queues = all_queues(),
+    Members = members(Store),
     Replicated = [Queue || Queue <- Queues, needs_majority(Queue)],
-    {WithQuorum, WithoutQuorum} = lists:partition(fun(Queue) -> has_quorum(Queue, Missing) end, Replicated),
-    Examples = lists:sublist(lists:sort([amqqueue:get_name(Queue) || Queue <- WithoutQuorum]), 3),
-    {[Node || Node <- Nodes, lacks_replica(Node, WithQuorum, Missing, Grow) orelse has_pending_replica(Node, Missing)],
-     length(WithoutQuorum),
-     [{VHost, Name} || {resource, VHost, _, Name} <- Examples],
-     replica_counts(Queues)}.
+    {WithQuorum, WithoutQuorum} = lists:partition(fun(Queue) -> has_quorum(Queue, Survey) end, Replicated),
+    Problems = [{no_quorum, none, queue_label(Queue)} || Queue <- WithoutQuorum]
+        ++ [{Problem, Node, queue_label(Queue)}
+            || Queue <- WithQuorum, Node <- replica_nodes(Queue),
+               Problem <- [problem_of(Node, Queue, Members, Survey)], Problem =/= none]
+        ++ coordinator_problems(Members, Connected),
+    {[Node || Node <- Nodes, lacks_replica(Node, WithQuorum, Survey, Grow) orelse has_pending_replica(Node, Survey)],
+     Problems,
+     replica_counts(Queues, Connected)}.
 
-%% A node that is down has no count, because its classic queues are not listed. The counts are only shown to users, so
-%% a queue without a known node must not make the script fail.
-replica_counts(AllQueues) ->
+problem_of(Node, Queue, Members, Survey) ->
+    case lists:member(Node, Members) of
+        true -> replica_problem(Node, Queue, Survey);
+        false -> not_member
+    end.
+
+%% There is no stream coordinator before the first stream.
+coordinator_problems(Members, Running) ->
+    Label = {<<"coordinator">>, <<>>, <<>>},
+    Replies = erpc:multicall(Running, erlang, whereis, [rabbit_stream_coordinator], 2000),
+    case [{rabbit_stream_coordinator, node(Pid)} || {ok, Pid} <- Replies, is_pid(Pid)] of
+        [] ->
+            [];
+        Servers ->
+            case ra:members(Servers, 1000) of
+                {ok, Group, _} ->
+                    Nodes = [Node || {_, Node} <- Group],
+                    [{not_member, Node, Label} || Node <- Nodes -- Members]
+                        ++ [{not_in_coordinator, Node, Label} || Node <- Running -- Nodes];
+                _ ->
+                    [{no_leader, none, Label}]
+            end
+    end.
+
+%% The counts are only shown to users, so a queue without a known node must not make the script fail.
+replica_counts(AllQueues, Running) ->
     {Streams, Queues} = lists:partition(fun(Queue) -> is_stream(Queue) end, AllQueues),
     Hosts = fun(Listed) -> lists:append([try replica_nodes(Queue) catch _:_ -> [] end || Queue <- Listed]) end,
     {QueueHosts, StreamHosts} = {Hosts(Queues), Hosts(Streams)},
-    [{Node, count(Node, QueueHosts), count(Node, StreamHosts)} || Node <- connected_nodes()].
+    [{Node, count(Node, QueueHosts), count(Node, StreamHosts)} || Node <- Running].
 
 count(Node, Hosts) ->
     length(proplists:lookup_all(Node, Hosts)).
 
-lacks_replica(Node, Queues, Missing, Grow) ->
+lacks_replica(Node, Queues, Survey, Grow) ->
     lists:any(fun(Queue) ->
-        lists:member({Node, amqqueue:get_name(Queue)}, Missing) orelse Grow andalso not has_replica_on(Node, Queue)
+        replica_problem(Node, Queue, Survey) =:= missing orelse Grow andalso not has_replica_on(Node, Queue)
     end, Queues).
 
-has_pending_replica(Node, Missing) ->
-    CanRestore = fun(Queue) -> others_hold_all_messages(Node, Queue, Missing) end,
+has_pending_replica(Node, Survey) ->
+    CanRestore = fun(Queue) -> others_hold_all_messages(Node, Queue, Survey) end,
     lists:any(fun([NodeName, VHost, Name]) ->
         NodeName =:= atom_to_binary(Node, utf8) andalso lists:any(CanRestore, find_quorum_queue(VHost, Name))
     end, pending_replicas()).

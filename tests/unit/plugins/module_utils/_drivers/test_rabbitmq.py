@@ -1,197 +1,330 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is made of the answers of RabbitMQ's nodes, without any node."""
+"""Tests of how the rabbitmq driver interprets the replies of nodes, without real nodes."""
 
 from __future__ import annotations
 
 import asyncio
-from dataclasses import replace
+import re
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import Any, cast
 
 import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import phases_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import change_results
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.change_results import problem_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import (
-    at_risk_in,
-    replica_status_in,
-)
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.leaving import forget_problem
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replicas import remove_replicas_problem
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import ClusterQueries
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import Layout, Views
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.observe import ClusterObserver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     KHEPRI,
+    REPLICA_PROBLEMS,
+    Definition,
     RabbitView,
+    ReplicaProblem,
     ReplicaStatus,
+    queues_in,
+    replica_status_in,
     view_in,
-    with_own,
+    with_contents,
+    with_proof,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.table_builder import (
-    Departing,
-    Views,
-    emptied,
-    main_of,
-    table_of,
-    with_losses,
-    without_links,
-)
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import value_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import TableReport
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import READY, TERMINATING, Discovery, Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Unknown
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.holds_data import DataTableRules
 
-A, B, C, D = (f"rabbit@{letter}" for letter in "abcd")
-STATE: tuple[Any, ...] = ([*b"3.10.8"], "mnesia", [Atom(A), Atom(B)], [Atom(A)], [], [], Atom("false"))
-REPORT = TableReport(RABBITMQ)
+A, B, C, D, E = (f"rabbit@{letter}" for letter in "abcde")
+STATUS: tuple[Any, ...] = ([*b"3.10.8"], "mnesia", b"id", [Atom(A), Atom(B)], [Atom(A)], [Atom(C)], [], Atom("false"))
+TOPOLOGY = topology_of({"strategy": "static", "config": {"nodes": [A]}, "driver": "rabbitmq"})
+ORDERS = Definition("queue", "orders in /", 1)
+MESSAGES = frozenset({"queue orders in /"})
 
 
-def clustered(*names: str, **details: Any) -> dict[str, RabbitView]:
-    everyone = frozenset(names)
-    return {name: RabbitView(name, everyone - {name}, table=REPORT, version="4.0.5", **details) for name in names}
+def clustered(*names: str, **fields: Any) -> dict[str, RabbitView]:
+    """Return the views of one cluster, or of one lone node. Each call creates another cluster ID by default."""
+    fields = {"cluster_id": "".join(names), "version": "4.0.5", "table": TableReport(RABBITMQ), **fields}
+    if len(names) == 1:
+        fields.setdefault("definitions", frozenset())
+    return {name: RabbitView(name, frozenset(names) - {name}, **fields) for name in names}
 
 
-def planned(
-    views: Views, *desired: str, partial: bool = False, stopping: str = "", lacking: frozenset[str] = frozenset()
-) -> dict[str, str]:
-    """Node -> what the plan has for it: the kind of an action, or why it is refused."""
-    main = main_of(views)
-    assert main
-    views = with_losses(views, main, {})
-    table = table_of(views, views[main.observer], frozenset(desired), {}, ReplicaStatus(lacking))
+@dataclass
+class Queries:
+    """Scripted replies to the cluster queries.
+
+    ``cut_off``: the members that reach no peer. ``without_queues``: the members whose cluster has no queues; the others
+    have ORDERS. ``failing``: the name of a query that times out.
+    """
+
+    cut_off: Collection[str] = ()
+    without_queues: Collection[str] = ()
+    replicas: ReplicaStatus = ReplicaStatus()  # noqa: RUF009 - it is immutable
+    risk: tuple[str, ...] = ()
+    failing: str = ""
+
+    def _reply(self, query: str, reply: Any) -> Any:
+        if query == self.failing:
+            raise UnreachableError("timed out")
+        return reply
+
+    async def prove_quorum(self, member: RabbitView, running: frozenset[str]) -> RabbitView:
+        reached = frozenset() if member.observer in self.cut_off else running.difference(self.cut_off)
+        return self._reply("prove_quorum", replace(member, reached=reached))
+
+    async def definitions(self, member: RabbitView) -> frozenset[Definition]:
+        return self._reply("definitions", frozenset(() if member.observer in self.without_queues else [ORDERS]))
+
+    async def replica_status(self, *_arguments: Any) -> ReplicaStatus:
+        return self._reply("replica_status", self.replicas)
+
+    async def at_risk(self, *_arguments: Any) -> tuple[str, ...]:
+        return self._reply("at_risk", self.risk)
+
+
+@dataclass
+class Result:
+    observation: Observation
+    plan: Plan
+    verdict: str
+
+    @property
+    def actions(self) -> dict[str, str]:
+        """The kind of the action for each node, or the reason why it is refused."""
+        return {action.node: action.reason if action.refused else action.kind for action in self.plan.actions}
+
+    @property
+    def text(self) -> str:
+        reasons = (why.reason for why in self.observation.unreachable.values())
+        return "\n".join((*self.plan.blockers, *(action.detail for action in self.plan.actions), *reasons))
+
+
+def planned(views: Views, *desired: str, partial: bool = False, stopping: str = "", **replies: Any) -> Result:
+    """Observe and plan. Without ``desired``, all nodes of ``views`` are desired."""
+    desired = desired or tuple(views)
+    observer = ClusterObserver(cast(ClusterQueries, Queries(**replies)), TOPOLOGY, phases_of(TOPOLOGY.driver_config))
+    failures = {name: Unreachable("refused") for name in desired if name not in views}
+    observation = asyncio.run(observer.complete(views, failures, frozenset(desired)))
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
     discovery = Discovery.partial(nodes, ["a page is missing"]) if partial else Discovery.complete(nodes)
-    todo = plan(
-        discovery, Observation(views, member_table=table), Policy(scope=("*",)), DataTableRules(reversible=False)
-    )
-    return {action.node: action.reason if action.refused else action.kind for action in todo.actions}
+    todo = plan(discovery, observation, TOPOLOGY.policy, DataTableRules(reversible=False))
+    return Result(observation, todo, verdicts(discovery, observation, todo)[0])
 
 
-def test_the_largest_cluster_counts_and_then_who_has_data() -> None:
-    assert main_of({**clustered(A), **clustered(B, C)}).observer == B
-    assert main_of({**clustered(A), **clustered(B, data=frozenset({"queue orders"}))}).observer == B
-    assert main_of({}) is None
-
-
-def test_fresh_nodes_join_only_once_all_of_them_answer() -> None:
+def test_fresh_nodes_form_a_cluster_only_when_all_listed_nodes_respond() -> None:
     fresh = {**clustered(A), **clustered(B)}
-    assert planned(fresh, A, B) == {B: "connect"}
-    assert planned(fresh, A, B, C) == {B: "unseen", C: "no_answer"}
-    assert planned(fresh, A, B, C, stopping=C) == {B: "unseen", C: "keep"}
-    assert planned(fresh, A, B, partial=True) == {B: "partial"}
-    assert planned({**clustered(A, B), **clustered(C)}, A, B, C, D) == {C: "connect", D: "no_answer"}
+    assert planned(fresh).actions == {B: "connect"}
+    assert planned(fresh, A, B, C).actions == {B: "unseen", C: "no_answer"}
+    assert planned(fresh, A, B, C, stopping=C).actions == {B: "unseen", C: "keep"}
+    assert planned(fresh, partial=True).actions == {B: "partial"}
+    assert planned({**clustered(A, B), **clustered(C)}, A, B, C, D).actions == {C: "connect", D: "no_answer"}
 
 
-def test_a_member_without_copies_is_joined_once_more() -> None:
-    views = clustered(A, B, C)
-    assert planned(views, A, B, C, lacking=frozenset({C, D})) == {C: "connect"}
-    views[B] = replace(views[B], peers=frozenset({A}))
-    assert planned(views, A, B, C, lacking=frozenset({C}))[C] == "no_quorum"
+def test_lone_node_with_data_or_with_more_definitions_is_the_seed() -> None:
+    assert planned({**clustered(A), **clustered(B, data=MESSAGES)}).actions == {A: "connect"}
+    user = Definition("user", "ann", 1)
+    views = {**clustered(A, definitions=frozenset({user})), **clustered(B, definitions=frozenset({user, ORDERS}))}
+    assert planned(views).actions == {A: "connect"}
 
 
-def test_a_change_is_not_made_once_the_member_that_was_to_make_it_is_gone() -> None:
-    changes = Changes(cast(BeamMembers, None), grow=False, may_lose=lambda _queue: False)
-    outcome = asyncio.run(changes.make(Action(PRUNE, C, "not_desired", A), clustered(B, C)))
-    assert outcome == Failed(f"{A} or {C} gives no answer any more")
-
-
-def test_who_has_another_series_or_data_does_not_join() -> None:
-    older = {C: replace(clustered(C)[C], version="4.1.0")}
-    assert planned({**clustered(A, B), **older}, A, B, C) == {C: "other_version"}
-    assert planned({**clustered(A, B), **clustered(C, data=frozenset({"queue orders"}))}, A, B, C) == {C: "data"}
-
-
-def test_what_the_cluster_has_too_is_not_lost() -> None:
-    declared = {"virtual host shop": 0, "policy limits in shop": 17}
-    views = {**clustered(A, B), **clustered(C, declared=declared)}
-    assert with_losses(views, views[A], {})[C].holds == declared.keys()
-    assert not with_losses(views, views[A], declared)[C].holds
-    changed = {**declared, "policy limits in shop": 18}
-    (lost,) = with_losses(views, views[A], changed)[C].holds
-    assert lost == "policy limits in shop (another one than the cluster has)"
+def test_clusters_of_equal_rank_are_left_alone() -> None:
+    assert set(planned({**clustered(A, B), **clustered(C, D), **clustered(E)}).actions.values()) == {"split"}
+    assert planned({**clustered(A, data=MESSAGES), **clustered(B, data=MESSAGES)}).actions == {A: "split", B: "split"}
 
 
 @pytest.mark.parametrize(
-    ("change", "doubt"),
-    [
-        ({"table": TableReport(RABBITMQ, frozenset({C}))}, "reports that it is parted from"),
-        ({"table": TableReport(RABBITMQ, None)}, "did not say in time"),
-        ({"peers": frozenset({A})}, "list different members"),
-        ({"store": KHEPRI}, "keeps its members in khepri"),
-    ],
-    ids=["parted", "silent monitor", "other list", "other store"],
+    "survivor",
+    [clustered(D, data=MESSAGES), clustered(D, E), {D: clustered(A, B, D)[D]}],
+    ids=["alone", "in a smaller cluster", "listing the old nodes of the same names"],
 )
-def test_nothing_is_changed_while_members_differ(change: dict[str, Any], doubt: str) -> None:
+def test_empty_cluster_never_outranks_a_node_with_data(survivor: Views) -> None:
+    result = planned({**clustered(A, B, C), **survivor}, without_queues=(A, B, C))
+    assert result.actions == dict.fromkeys((A, B, C), "split")
+    assert result.observation.member_table.by_name[D].state == "runs"
+    assert "each node of the empty cluster" in result.text
+
+
+def test_cluster_whose_queues_are_unknown_is_not_taken_for_empty() -> None:
+    result = planned({**clustered(A, B), **clustered(C, data=MESSAGES)}, without_queues=(A, B), failing="definitions")
+    assert result.actions == {C: "data"}
+
+
+def test_node_joins_only_with_the_series_and_the_definitions_of_the_cluster() -> None:
+    def with_lone(**fields: Any) -> Views:
+        return {**clustered(A, B), **clustered(C, **fields)}
+
+    assert planned(with_lone(version="4.1.0")).actions == {C: "other_version"}
+    assert planned(with_lone(data=MESSAGES)).actions == {C: "data"}
+    assert planned(with_lone(definitions=frozenset({ORDERS}))).actions == {C: "connect"}
+    assert planned(with_lone(definitions=frozenset({ORDERS})), failing="definitions").actions == {C: "no_answer"}
+    differs = planned(with_lone(definitions=frozenset({ORDERS._replace(value=2)})))
+    assert differs.actions == {C: "data"}
+    assert "queue orders in / (differs" in differs.text
+
+
+def test_member_that_lacks_replicas_gets_them_unless_the_lists_differ() -> None:
+    views, replicas = clustered(A, B, C), ReplicaStatus(frozenset({C, D}))
+    assert planned(views, replicas=replicas).actions == {C: "connect"}
+    views[B] = replace(views[B], peers=frozenset({A}))
+    assert planned(views, replicas=replicas).actions[C] == "partitioned"
+
+
+@pytest.mark.parametrize(
+    ("change", "blocker"),
+    [
+        ({"table": TableReport(RABBITMQ, frozenset({C}))}, "reports a partition"),
+        ({"table": TableReport(RABBITMQ, None)}, "did not report in time"),
+        ({"peers": frozenset({A})}, "list different members"),
+        ({"down": frozenset({A})}, "partitioned from each other"),
+        ({"store": KHEPRI}, "metadata in khepri"),
+        ({"has_leader": False}, "cannot reach a leader"),
+    ],
+    ids=["partition", "slow node monitor", "other list", "no link", "other store", "no leader"],
+)
+def test_nothing_is_changed_while_members_differ(change: dict[str, Any], blocker: str) -> None:
     views = clustered(A, B, C)
     views[B] = replace(views[B], **change)
-    table = table_of(views, views[A], frozenset({A, B, C}), {})
-    assert doubt in table.blocker
-    assert planned({**views, **clustered(D)}, A, B, C, D)[D] in ("no_quorum", "partitioned")
+    result = planned({**views, **clustered(D)})
+    assert blocker in result.observation.member_table.blocker
+    assert result.actions[D] in ("no_quorum", "partitioned")
 
 
-def test_a_member_that_was_emptied_is_none() -> None:
-    views: Views = {**clustered(A, B, C), **clustered(C)}
-    main = main_of(views)
-    assert main
-    assert emptied(views, main) == {C}
-    views = without_links(views, frozenset({C}))
-    assert planned(views, A, B, C) == {C: "connect"}
-    lost = table_of(views, views[A], frozenset({A, B, C}), {C: Departing("it answers", ("queue://orders",))})
-    assert (lost.by_name[C].state, lost.by_name[C].sole_replicas) == ("silent", ("queue://orders",))
+def test_members_must_prove_their_quorum() -> None:
+    views = clustered(A, B, C)
+    assert planned(views).verdict == "whole"
+    assert planned(views, cut_off=(A, B, C)).verdict == "no_quorum"
+    assert planned(views, failing="prove_quorum").verdict == "no_quorum"
+    one = planned(views, cut_off=(A,))
+    assert (one.verdict, one.observation.member_table.tolerance) == ("partitioned", 0)
+    assert f"{A} cannot reach {B}, {C}" in one.text
 
 
-def test_alarms_and_other_releases_are_told() -> None:
+def test_cluster_is_not_whole_if_the_replica_check_times_out() -> None:
+    assert planned(clustered(A, B, C), failing="replica_status").verdict == "not_whole"
+
+
+@pytest.mark.parametrize("problem", sorted(set(REPLICA_PROBLEMS) - {"missing"}))
+def test_cluster_is_not_whole_while_a_replica_cannot_vote(problem: str) -> None:
+    replicas = ReplicaStatus(problems=(ReplicaProblem(problem, C, "queue://orders"),))
+    assert planned(clustered(A, B, C), replicas=replicas).verdict == "not_whole"
+
+
+@pytest.mark.parametrize("cluster_id", ["id", ""], ids=["with cluster ID", "with definitions loaded at boot"])
+@pytest.mark.parametrize("state", ["running", "booting", "stopped"])
+def test_forgotten_node_with_a_longer_list_is_not_the_cluster(state: str, cluster_id: str) -> None:
+    stale = replace(clustered(A, B, C, D, cluster_id=cluster_id)[A], state=state)
+    result = planned({A: stale, **clustered(B, C, cluster_id=cluster_id)})
+    assert (result.verdict, result.actions) == ("not_whole", {A: "other_cluster"})
+    assert result.observation.members == {B, C}
+
+
+@pytest.mark.parametrize("state", ["pause_minority", "pause_if_all_down"])
+def test_paused_node_is_named_and_is_never_taken_for_a_forgotten_one(state: str) -> None:
+    result = planned({**clustered(A, B), C: replace(clustered(A, B, C)[C], state=state)})
+    assert result.actions == {C: "no_answer"}
+    assert f"paused by {state}" in result.text
+    assert not re.search("reset|data directory", result.text)
+
+
+def test_member_that_lost_its_disk_rejoins_only_if_no_queue_is_known_to_be_at_risk() -> None:
+    views = {**clustered(A, B, C), **clustered(C)}
+    assert planned(views).actions == {C: "connect"}
+    assert planned(views).observation.member_table.by_name[C].state == "silent"
+    assert planned(views, risk=("queue://orders",)).actions == {C: "last_copy"}
+    assert planned(views, failing="at_risk").actions == {C: "no_answer"}
+    unlisted = planned(views, A, B)
+    assert unlisted.actions == {C: "no_answer"}
+    assert "Shut that node down" in unlisted.text
+
+
+def test_alarms_and_mixed_releases_are_warnings() -> None:
     views = clustered(A, B)
-    assert not table_of(views, views[A], frozenset({A, B}), {}).note
+    assert not planned(views).observation.member_table.note
     views[B] = replace(views[B], version="4.0.6", alarms=frozenset({"disk"}))
-    note = table_of(views, views[A], frozenset({A, B}), {}, ReplicaStatus(frozenset(), 2, ("shop/orders",))).note
-    assert note == (
-        "RabbitMQ takes no messages, since a member has too little disk; shop/orders and 1 more cannot work: most "
-        "copies are not running; the members have different releases: 4.0.5, 4.0.6"
-    )
+    result = planned(views)
+    assert result.verdict == "whole"
+    assert re.search("alarm for disk.*4.0.5, 4.0.6", result.observation.member_table.note)
 
 
-def test_answers_are_read_or_refused() -> None:
-    view = view_in(A, STATE)
-    assert (view.peers, view.down, view.version, view.series) == ({B}, {B}, "3.10.8", "3.10")
-    for answer in ("stopped", None, STATE[:-1], (*STATE[:-2], ["x"], STATE[-1]), (7, *STATE[1:])):
-        with pytest.raises(UnreachableError):
-            view_in(A, answer)
-    own = with_own(view, ([(b"queue", b"orders")], [(b"user", b"ann", 7)]))
-    assert (own.data, own.declared) == ({"queue orders"}, {"user ann": 7})
-    for answer in ("joined", None, ([], [], []), ([b"orders"], []), ([], [(b"user", b"ann", b"7")])):
-        with pytest.raises(UnreachableError):
-            with_own(view, answer)
-    with pytest.raises(UnreachableError):
-        at_risk_in([(b"queue", b"/")])
-    replicas = replica_status_in(([Atom(A)], 2, [(b"/", b"orders")], [(Atom(B), 7, 1)]))
-    assert replicas == ReplicaStatus(frozenset({A}), 2, ("//orders",))
+def test_change_fails_if_the_member_that_was_to_make_it_is_gone() -> None:
+    changes = Changes(cast(BeamMembers, None), cast(ClusterQueries, None), grow=False, may_lose=lambda _queue: False)
+    outcome = asyncio.run(changes.make(Action(PRUNE, C, Reason.NOT_DESIRED, A), Layout(clustered(B, C))))
+    assert isinstance(outcome, Failed)
+    assert A in outcome.reason
+
+
+def test_replies_are_parsed() -> None:
+    view = view_in(A, STATUS)
+    assert (view.peers, view.down, view.series, view.cluster_id) == ({B}, {B}, "3.10", "id")
+    assert not view.table.partitions  # C is not a member
+    own = with_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], 9))
+    assert (own.data, own.definitions, own.digest) == (MESSAGES, {Definition("user", "ann", 7)}, 9)
+    replicas = replica_status_in(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
+    assert replicas == ReplicaStatus(frozenset({A}), (ReplicaProblem("stopped", B, "queue://orders"),))
     assert replicas.held == {B: {"queues": 7, "streams": 1}}
-    malformed = (([], b"0", [], []), ([], 1, [b"orders"], []), (["x"], 0, [], []), ([], 0, [], [(Atom(A), b"7", 1)]))
-    for answer in (None, ([], 0), *malformed):
+
+
+@pytest.mark.parametrize(
+    ("parse", "replies"),
+    [
+        (lambda reply: view_in(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
+        (
+            lambda reply: with_contents(view_in(A, STATUS), reply),
+            ["joined", ([], [], []), ([b"orders"], [], 1), ([], [(b"user", b"ann", b"7")], 1)],
+        ),
+        (lambda reply: with_proof(view_in(A, STATUS), reply), [(["x"], "true")]),
+        (queues_in, [[(b"queue", b"/")]]),
+        (
+            replica_status_in,
+            [(["x"], [], []), ([], [b"orders"], []), ([], [("odd", A, (b"", b"", b""))], []), ([], [], [(A, b"7", 1)])],
+        ),
+    ],
+    ids=["status", "contents", "proof", "queues", "replicas"],
+)
+def test_malformed_reply_makes_the_node_unreachable(parse: Any, replies: list[Any]) -> None:
+    for reply in (None, *replies):
         with pytest.raises(UnreachableError):
-            replica_status_in(answer)
+            parse(reply)
 
 
-def test_who_is_no_member_any_more_was_forgotten() -> None:
-    assert forget_problem(("error", ("not_a_cluster_node", b"..."))) is None
-    assert forget_problem("runs") == "nothing was done: by now it runs"
-    assert forget_problem(("error", ("failed_to_remove_node", A, "rabbit_still_running"))) == (
-        f"RabbitMQ refuses it: error failed_to_remove_node {A} rabbit_still_running"
-    )
-    assert forget_problem(("clients", 2)) == "nothing was done: 2 of its clients could not be disconnected"
-    behind = ("behind", [(b"stream", b"shop", b"log")])
-    assert forget_problem(behind) == "the other members do not have all of stream:shop/log yet"
+def test_change_results_name_their_facts() -> None:
+    assert problem_in("ok", A) is problem_in(("ok", "already_member"), A) is None
+    assert change_results.is_already_forgotten(("failed", ("error", ("not_a_cluster_node", b"..."))))
+    assert "2 of its clients" in problem_in(("clients", 2), A).reason
+    assert "stream:shop/log" in problem_in(("behind", [(b"stream", b"shop", b"log")]), A).reason
+    assert "running" in problem_in(("error", ("failed_to_remove_node", B, "rabbit_still_running")), A).reason
+    assert f"log of {A}" in problem_in(("error", "unheard_of"), A).reason
+    assert isinstance(problem_in(("badrpc", "timeout"), A), Unknown)
 
 
-def test_a_node_waits_until_the_copies_that_it_lost_are_taken_off() -> None:
-    assert remove_replicas_problem("ok") is None
-    assert remove_replicas_problem(("copies_left", 2)) == "2 quorum queues do not give up the copy that it lost now"
-    assert "has no leader now" in str(remove_replicas_problem("no_leader"))
-    assert remove_replicas_problem("not_alone") == "nothing was done: by now it lists other members"
-    assert remove_replicas_problem("aborted") == "nothing was done: another run is changing this cluster"
+def test_no_erlang_term_reaches_a_user() -> None:
+    """Covers every atom that a changing script documents as its result."""
+    scripts = Path(change_results.__file__).with_name("scripts")
+    headers = "".join((scripts / f"{name}.erl").read_text() for name in ("join", "forget", "remove_replicas"))
+    documented = "".join(re.findall(r"%% Result\n(.*?)%% Steps", headers, re.DOTALL))
+    atoms = set(re.findall(r"^%%   ([a-z_]+)  ", documented, re.MULTILINE))
+    assert {"still_a_member", "no_leader", "aborted"} <= atoms
+    unknown = problem_in("unheard_of", A)
+    assert all(problem_in(atom, A) != unknown for atom in atoms)
+    for result in (*atoms, ("not_stopped", ("badrpc", "a_b")), ("failed", ("badmatch", ("error", "a_b")))):
+        assert not re.search("[a-z]_[a-z]|bad", problem_in(result, A).reason), result
+    with pytest.raises(UnreachableError) as failure:
+        value_of(BadRpc(f"the status query failed on {A}: case_clause"))
+    assert A in failure.value.reason
+    assert "case_clause" not in failure.value.reason

@@ -4,7 +4,8 @@
 
 %% Membership, locking and waiting.
 -module(cluster).
--export([has_db_cluster/0, members/1, connected_nodes/0, with_change_lock/2, wait_until/1]).
+-export([has_db_cluster/0, members/1, connected_members/1, with_change_lock/2, wait_until/1, poll/2,
+         stream_coordinators/2, remove_from_raft_group/2]).
 
 %% Return true if this release has rabbit_db_cluster, which serves both Mnesia and Khepri.
 has_db_cluster() ->
@@ -17,20 +18,48 @@ members(Store) ->
         khepri -> rabbit_nodes:list_members()
     end.
 
-connected_nodes() ->
-    [node() | nodes()].
+%% Return this node, and the nodes of Members that are connected to it.
+connected_members(Members) ->
+    [node() | [Node || Node <- nodes(), lists:member(Node, Members)]].
 
 %% Run Change, or return `aborted` at once if another change holds the lock on this node or on one of Members.
 %% The lock is on the brokers because a script keeps running after the run that sent it is killed.
+%% An exception becomes {failed, Reason}. Any result but `ok` goes to the broker's log, where users find the details.
 with_change_lock(Members, Change) ->
-    global:trans({selfheal_cluster_change, self()}, Change, lists:usort([node() | Members]), 0).
+    Result = try
+        global:trans({selfheal_cluster_change, self()}, Change, lists:usort([node() | Members]), 0)
+    catch
+        _:Reason -> {failed, Reason}
+    end,
+    Result =:= ok orelse logger:warning("selfheal.cluster: a change ended with ~tP", [Result, 30]),
+    Result.
 
 %% Return true as soon as Condition does, or false after ten seconds.
 wait_until(Condition) ->
-    poll(Condition, erlang:monotonic_time(second) + 10).
+    poll(Condition, erlang:monotonic_time(millisecond) + 10000).
 
+%% Return true as soon as Condition does, or false after Deadline, a monotonic time in milliseconds.
 poll(Condition, Deadline) ->
-    Condition() orelse erlang:monotonic_time(second) < Deadline andalso begin
+    Condition() orelse erlang:monotonic_time(millisecond) < Deadline andalso begin
         timer:sleep(200),
         poll(Condition, Deadline)
     end.
+
+%% Return the Ra server ids of the stream coordinator on Members other than Node. There is none before the first stream.
+stream_coordinators(Members, Node) ->
+    [{rabbit_stream_coordinator, Member}
+     || Member <- Members, Member =/= Node,
+        is_pid(rpc:call(Member, erlang, whereis, [rabbit_stream_coordinator], 5000))].
+
+%% Remove Node from the Raft group of Servers. Return true once it is not a member.
+remove_from_raft_group(Node, [{RaName, _} | _] = Servers) ->
+    %% The error for a server that is not a member differs between releases, so the members are read first.
+    wait_until(fun() ->
+        case ra:members(Servers) of
+            {ok, Current, Leader} ->
+                not lists:member({RaName, Node}, Current)
+                    orelse element(1, ra:remove_member(Leader, {RaName, Node})) =:= ok;
+            _ ->
+                false
+        end
+    end).

@@ -4,58 +4,117 @@
 
 %% Lists what a broker holds: its data and its definitions.
 -module(contents).
--export([local_data/0, can_list_down_queues/0, down_queues/1, definitions/0, hash/1, qualified/2]).
+-export([local_data/0, is_idle_quorum_queue/1, definitions/0, definitions_digest/1, definition/3, qualified/2]).
+-import(queues, [all_queues/0, is_stream/1, is_quorum_queue/1, replica_nodes/1, queue_label/1]).
 
-%% Return {Kind, Name} for everything that cannot be declared again: queues, bindings, and virtual hosts that are down.
+%% Return {Kind, Name} for everything on a node without peers that cannot be declared again: the queues and streams that
+%% are not known to be empty and unused, and the virtual hosts that are down.
 local_data() ->
-    VHosts = rabbit_vhost:list_names(),
-    Down = case can_list_down_queues() of
-        true -> [amqqueue:get_name(Queue) || Queue <- down_queues(VHosts)];
-        false -> []
-    end,
-    [{<<"queue">>, Name} || {resource, _, _, Name} <- rabbit_amqqueue:list_names() ++ Down]
-        ++ [{<<"virtual host that is down:">>, VHost}
-            || VHost <- VHosts, not rabbit_vhost_sup_sup:is_vhost_alive(VHost)]
-        %% Element 3 of a binding is its routing key, and element 2 its exchange. The default exchange has no name.
-        ++ [{<<"binding">>, element(3, Binding)}
-            || VHost <- VHosts, Binding <- rabbit_binding:list(VHost), element(4, element(2, Binding)) =/= <<>>].
+    [{Kind, qualified(Name, VHost)}
+     || Queue <- all_queues(), not is_idle(Queue), {Kind, VHost, Name} <- [queue_label(Queue)]]
+        ++ [{<<"stopped virtual host">>, VHost}
+            || VHost <- rabbit_vhost:list_names(), not rabbit_vhost_sup_sup:is_vhost_alive(VHost)].
 
-can_list_down_queues() ->
-    erlang:function_exported(rabbit_amqqueue, list_down, 1).
+%% Query the queue itself. The counts in RabbitMQ's statistics are seconds old, and are 0 for a queue that is down.
+is_idle(Queue) ->
+    Pid = amqqueue:get_pid(Queue),
+    try
+        replica_nodes(Queue) =:= [node()] andalso case {is_quorum_queue(Queue), is_stream(Queue)} of
+            {true, _} -> is_idle_quorum_queue(Pid);
+            {_, true} -> element(1, maps:get(node(), osiris_writer:query_replication_state(Pid))) =:= -1;
+            _ -> lists:sort(rabbit_amqqueue:info(Queue, [consumers, messages])) =:= [{consumers, 0}, {messages, 0}]
+        end
+    catch
+        _:_ -> false
+    end.
 
-%% Return the queues that the usual list omits, such as the queues of a virtual host that did not start.
-down_queues(VHosts) ->
-    [Queue || VHost <- VHosts, Queue <- rabbit_amqqueue:list_down(VHost)].
+%% Return true if the only replica of a lone node's quorum queue has no messages and no consumers of its own.
+%%
+%% If the node has the name of a member that lost its disk, the cluster takes this replica for that of its own queue of
+%% the same name. The replica then follows the cluster's leader, until remove_replicas.erl deletes it.
+is_idle_quorum_queue({RaName, Node} = Server) ->
+    case ra:members({local, Server}, 1000) of
+        {ok, [Server], _} ->
+            lists:all(fun(Count) -> ra:consistent_query(Server, {rabbit_fifo, Count, []}, 1000) =:= {ok, 0, Server} end,
+                      [query_messages_total, query_consumer_count]);
+        {ok, _, _} ->
+            true;
+        _ ->
+            rpc:call(Node, ra_directory, uid_of, [quorum_queues, RaName], 1000) =:= undefined
+    end.
 
-%% Return {Kind, Name, Hash} for each definition. The hash of a user covers its name and tags, and not its password,
-%% which each node salts differently.
+%% Return {Kind, Name, Hash} for each definition.
 definitions() ->
-    [{<<"virtual host">>, VHost, 0} || VHost <- rabbit_vhost:list_names()]
-        ++ [{<<"user">>, field(user, User), hash(User)} || User <- rabbit_auth_backend_internal:list_users()]
-        ++ [{<<"permissions of">>, qualified(field(user, Grant), field(vhost, Grant)), hash(Grant)}
-            || Grant <- rabbit_auth_backend_internal:list_permissions()]
-        ++ [{<<"topic permissions of">>,
-             qualified(qualified(field(user, Grant), field(exchange, Grant)), field(vhost, Grant)), hash(Grant)}
-            || Grant <- rabbit_auth_backend_internal:list_topic_permissions()]
-        ++ [{<<"policy">>, qualified(field(name, Policy), field(vhost, Policy)), hash(Policy)}
-            || Policy <- rabbit_policy:list()]
-        ++ [{field(component, Parameter), qualified(field(name, Parameter), field(vhost, Parameter)), hash(Parameter)}
-            || Parameter <- rabbit_runtime_parameters:list()]
-        %% Elements 3 to 7 of an exchange are its type, durable, auto_delete, internal and arguments.
-        ++ [{<<"exchange">>, qualified(Name, VHost),
-             hash([{Index, element(Index, Exchange)} || Index <- [3, 4, 5, 6, 7]])}
-            || Exchange <- rabbit_exchange:list(), {resource, VHost, _, Name} <- [element(2, Exchange)],
-               Name =/= <<>>, binary:longest_common_prefix([Name, <<"amq.">>]) < 4].
+    virtual_host_definitions() ++ user_definitions() ++ parameter_definitions() ++ topology_definitions().
 
-%% Hash a property list, regardless of the order of its keys and of the items in each value.
-hash(Properties) ->
-    erlang:phash2(lists:sort([{Key, sort_if_list(Value)} || {Key, Value} <- Properties])).
+%% Return a number that changes when any definition does.
+definitions_digest(Definitions) ->
+    erlang:phash2(lists:sort(Definitions), 1 bsl 32).
+
+%% Each item of a virtual host's metadata is a definition of its own, so that a node without the item loses nothing.
+virtual_host_definitions() ->
+    [definition(<<"virtual host">>, VHost, []) || VHost <- rabbit_vhost:list_names()]
+        ++ [definition(<<(canonical(Key))/binary, " of virtual host">>, vhost:get_name(VHost), Value)
+            || VHost <- rabbit_vhost:all(), {Key, Value} <- maps:to_list(vhost:get_metadata(VHost)),
+               not lists:member(canonical(Value), [<<>>, [], <<"undefined">>, <<"false">>])].
+
+%% Passwords cannot be compared, because each node salts them differently.
+user_definitions() ->
+    [definition(<<"user">>, field(user, User), field(tags, User)) || User <- rabbit_auth_backend_internal:list_users()]
+        ++ [definition(<<Limit/binary, " limit of user">>, User, Value)
+            || {User, Limits} <- rabbit_auth_backend_internal:get_user_limits(), {Limit, Value} <- canonical(Limits)]
+        ++ [definition(<<"permissions of">>, qualified(field(user, Grant), field(vhost, Grant)), Grant)
+            || Grant <- rabbit_auth_backend_internal:list_permissions()]
+        ++ [definition(<<"topic permissions of">>,
+                       qualified(qualified(field(user, Grant), field(exchange, Grant)), field(vhost, Grant)), Grant)
+            || Grant <- rabbit_auth_backend_internal:list_topic_permissions()].
+
+%% The parameters of a virtual host include its limits, operator policies, shovels and federation upstreams.
+parameter_definitions() ->
+    Internal = [internal_cluster_id, imported_definition_hash_value, selfheal_cluster_copies],
+    [definition(<<"policy">>, qualified(field(name, Policy), field(vhost, Policy)), Policy)
+     || Policy <- rabbit_policy:list()]
+        ++ [definition(field(component, One), qualified(field(name, One), field(vhost, One)), field(value, One))
+            || One <- rabbit_runtime_parameters:list()]
+        ++ [definition(<<"global parameter">>, canonical(field(name, One)), field(value, One))
+            || One <- rabbit_runtime_parameters:list_global(), not lists:member(field(name, One), Internal)].
+
+%% Elements 3 to 7 of an exchange are its type, durable, auto_delete, internal and arguments. RabbitMQ declares the
+%% exchanges named amq.* and the default exchange, which has no name and binds every queue.
+topology_definitions() ->
+    [definition(<<"exchange">>, qualified(Name, VHost), [{Index, element(Index, Exchange)} || Index <- [3, 4, 5, 6, 7]])
+     || Exchange <- rabbit_exchange:list(), {resource, VHost, _, Name} <- [element(2, Exchange)],
+        Name =/= <<>>, binary:longest_common_prefix([Name, <<"amq.">>]) < 4]
+        ++ [definition(Kind, qualified(Name, VHost), queue_properties(Queue))
+            || Queue <- all_queues(), {Kind, VHost, Name} <- [queue_label(Queue)]]
+        ++ [definition(<<"binding">>, qualified(<<Source/binary, " -> ", Target/binary>>, VHost),
+                       [{kind, Kind}, {key, Key}, {arguments, Arguments}])
+            || VHost <- rabbit_vhost:list_names(),
+               {binding, {resource, _, _, Source}, Key, {resource, _, Kind, Target}, Arguments}
+                   <- rabbit_binding:list(VHost),
+               Source =/= <<>>].
+
+%% Some releases add x-queue-type to the arguments, depending on how the queue was declared.
+queue_properties(Queue) ->
+    [{type, amqqueue:get_type(Queue)}, {durable, amqqueue:is_durable(Queue)},
+     {auto_delete, amqqueue:is_auto_delete(Queue)}, {exclusive, amqqueue:get_exclusive_owner(Queue) =/= none},
+     {arguments, lists:keydelete(<<"x-queue-type">>, 1, amqqueue:get_arguments(Queue))}].
+
+definition(Kind, Name, Value) ->
+    {Kind, Name, erlang:phash2(canonical(Value), 1 bsl 32)}.
+
+%% Return the same term for a value whether it came from a client, from rabbitmqctl or from a file of definitions. These
+%% differ in the order of keys, in maps or lists of pairs, in atoms or binaries, and in the AMQP types of numbers.
+canonical(Map) when is_map(Map) -> canonical(maps:to_list(Map));
+canonical([First | _] = String) when is_integer(First) -> String;
+canonical(List) when is_list(List) -> lists:sort([canonical(Item) || Item <- List]);
+canonical({Key, Value}) -> {canonical(Key), canonical(Value)};
+canonical({Key, Type, Value}) when is_binary(Key), is_atom(Type) -> {Key, canonical(Value)};
+canonical(Atom) when is_atom(Atom) -> atom_to_binary(Atom, utf8);
+canonical(Other) -> Other.
 
 qualified(Name, Scope) ->
     <<Name/binary, " in ", Scope/binary>>.
 
 field(Key, Properties) ->
     proplists:get_value(Key, Properties).
-
-sort_if_list(Value) when is_list(Value) -> lists:sort(Value);
-sort_if_list(Value) -> Value.

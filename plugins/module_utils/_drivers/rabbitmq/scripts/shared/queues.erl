@@ -2,12 +2,29 @@
 %% GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 %% SPDX-License-Identifier: GPL-3.0-or-later
 
-%% Determines where the replicas of queues and streams are, and which queues depend on a node.
+%% Lists queues and streams, and the nodes that they list as replicas.
 -module(queues).
--export([replica_nodes/1, has_replica_on/2, needs_majority/1, is_stream/1, quorum_queues/0, find_quorum_queue/2,
-         queue_label/1, queues_at_risk/2]).
--import(cluster, [connected_nodes/0]).
--import(contents, [can_list_down_queues/0, down_queues/1]).
+-export([all_queues/0, quorum_queues/0, find_queue/2, find_quorum_queue/2, replica_nodes/1, has_replica_on/2,
+         needs_majority/1, is_stream/1, is_quorum_queue/1, queue_label/1, delete_stream_replica/2]).
+
+%% Return all queues and streams, also those that are down with their node or their virtual host.
+%% Since 3.12, rabbit_amqqueue:list/0 calls every member, and so waits for a frozen one.
+all_queues() ->
+    Queues = case erlang:function_exported(rabbit_db_queue, get_all_durable, 0) of
+        true -> rabbit_db_queue:get_all_durable() ++ rabbit_db_queue:get_all();
+        false -> lists:flatmap(fun rabbit_amqqueue:list_down/1, rabbit_vhost:list_names()) ++ rabbit_amqqueue:list()
+    end,
+    maps:values(maps:from_list([{amqqueue:get_name(Queue), Queue} || Queue <- Queues])).
+
+quorum_queues() ->
+    [Queue || Queue <- all_queues(), is_quorum_queue(Queue)].
+
+%% Read a queue or a stream again. Return [Queue], or [] if it does not exist.
+find_queue(VHost, Name) ->
+    [Queue || {ok, Queue} <- [rabbit_amqqueue:lookup({resource, VHost, queue, Name})]].
+
+find_quorum_queue(VHost, Name) ->
+    [Queue || Queue <- find_queue(VHost, Name), is_quorum_queue(Queue)].
 
 %% Return the nodes that are listed with a replica, running or not. A classic queue has its own node and its
 %% synchronised mirrors.
@@ -37,16 +54,6 @@ is_stream(Queue) ->
 is_quorum_queue(Queue) ->
     amqqueue:get_type(Queue) =:= rabbit_quorum_queue.
 
-quorum_queues() ->
-    [Queue || Queue <- rabbit_amqqueue:list(), is_quorum_queue(Queue)].
-
-%% Read a queue again. Return [Queue], or [] if there is no quorum queue of this name.
-find_quorum_queue(VHost, Name) ->
-    case rabbit_amqqueue:lookup({resource, VHost, queue, Name}) of
-        {ok, Queue} -> [Queue || is_quorum_queue(Queue)];
-        _ -> []
-    end.
-
 %% Return {Kind, VHost, Name}, which identifies a queue or a stream in a result.
 queue_label(Queue) ->
     {resource, VHost, _, Name} = amqqueue:get_name(Queue),
@@ -55,21 +62,7 @@ queue_label(Queue) ->
         false -> {<<"queue">>, VHost, Name}
     end.
 
-%% Return the sorted labels of the queues and streams that would lose their last replica or their quorum with Node.
-%% EmptiedNodes have already lost their replicas, and will rejoin.
-queues_at_risk(Node, EmptiedNodes) ->
-    Down = case can_list_down_queues() of
-        true -> down_queues(rabbit_vhost:list_names());
-        false -> []
-    end,
-    lists:usort([queue_label(Queue) || Queue <- rabbit_amqqueue:list() ++ Down, is_at_risk(Queue, Node, EmptiedNodes)]).
-
-%% Half of the replicas hold all messages between them. An emptied Node rejoins, so with its vote they elect a leader.
-is_at_risk(Queue, Node, EmptiedNodes) ->
-    Replicas = replica_nodes(Queue),
-    Running = [Replica || Replica <- Replicas, lists:member(Replica, connected_nodes() -- EmptiedNodes)],
-    ReturningVotes = case lists:member(Node, EmptiedNodes) of true -> 1; false -> 0 end,
-    lists:member(Node, Replicas)
-        andalso amqqueue:get_exclusive_owner(Queue) =:= none
-        andalso (Running -- [Node] =:= []
-                 orelse needs_majority(Queue) andalso 2 * length(Running) + ReturningVotes =< length(Replicas)).
+%% Call the stream coordinator directly, as rabbit_stream_queue:delete_replica/3 does. On 3.10 that function refuses a
+%% node that is down.
+delete_stream_replica(Stream, Node) ->
+    rabbit_stream_coordinator:delete_replica(maps:get(name, amqqueue:get_type_state(Stream)), Node).

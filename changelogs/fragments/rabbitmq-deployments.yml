@@ -1,0 +1,16 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+minor_changes:
+  - rabbitmq driver - empty nodes do not form a cluster in place of the one that the state directory knows. The refusal is ``new_cluster``, and
+    ``policy.allow_new_cluster`` lifts it. A cluster without queues never outranks a node with messages.
+  - rabbitmq driver - a node joins if its queues are empty and unused and the cluster has them too, as with a pod that loads definitions at boot.
+  - rabbitmq driver - a node that is paused by ``pause_minority``, is still booting, or has come back after it was forgotten is named as such, with
+    the steps that repair it.
+bugfixes:
+  - rabbitmq driver - ``whole`` requires that the members reach each other and that every replica of a quorum queue or stream can vote. A queue that
+    counts a forgotten node is named, and ``grow`` removes that replica before it adds one.
+  - rabbitmq driver - a node with global parameters, user limits or virtual host metadata that the cluster lacks is refused as ``data``.
+  - rabbitmq driver - a removed member is also removed from the stream coordinator, and on RabbitMQ 3.10 from its streams.
+  - rabbitmq driver - a frozen member costs a run one timeout, and on RabbitMQ 3.10 does not make the other members time out.

@@ -1,0 +1,93 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Translates the result of a script that changes the cluster into an outcome in plain words. No I/O."""
+
+from __future__ import annotations
+
+import logging
+from typing import Any, Optional, Sequence, Union
+
+from ..._model.outcomes import Failed, Unknown
+from .messages import some
+from .replies import queues_in
+
+Problem = Union[Failed, Unknown]
+
+_MOST_ATOMS = 12
+_RETRY = "The next run tries again"
+_COUNTED = {
+    "clients": f"{{}} of its clients could not be disconnected, so nothing was changed. {_RETRY}",
+    "copies_left": f"{{}} quorum queues or streams still list a replica on it. {_RETRY}",
+    "critical": (
+        "{} queues or streams would have no quorum without it. Add replicas on other members with "
+        "driver_config.grow: true, or bring back the members that are down"
+    ),
+}
+_KNOWN = {
+    # The results of the scripts.
+    "aborted": f"another run is changing this cluster, so nothing was changed. {_RETRY}",
+    "runs": "it is running again, so nothing was changed",
+    "not_alone": "it has joined a cluster or received data since it was read, so it was not reset",
+    "no_leader": f"a quorum queue that had a replica on it has no leader, so nothing was changed. {_RETRY}",
+    "still_a_member": f"Khepri could not remove its old membership, which needs a quorum of the members. {_RETRY}",
+    "not_stopped": "RabbitMQ did not stop on it. Its log has the reason",
+    # The errors of RabbitMQ.
+    "rabbit_still_running": "RabbitMQ is running on it again",
+    "active": "Mnesia is running on it again",
+    "inconsistent_cluster": f"it and the cluster disagree on whether it is a member. {_RETRY}",
+    "incompatible_feature_flags": (
+        "it does not support all feature flags of the cluster. Compare the versions, the plugins and the output of "
+        "rabbitmqctl list_feature_flags"
+    ),
+    **dict.fromkeys(
+        ("nodedown", "noconnection", "cannot_discover_cluster", "no_running_cluster_nodes"),
+        "the node and a member cannot connect to each other. Check that each resolves the other's name, reaches its "
+        "distribution port and has the same cookie",
+    ),
+}
+
+log = logging.getLogger(__name__)
+
+
+def problem_in(result: Any, node: str) -> Optional[Problem]:
+    """Return why a change was not made, or None if it was.
+
+    :param node: the node that ran the script, and logged its result.
+    """
+    if result in ("ok", ("ok", "already_member")):
+        return None
+    what, detail = result if isinstance(result, tuple) and len(result) == 2 else (None, None)
+    if what == "lost":
+        return would_be_lost(queues_in(detail))
+    if what == "behind":
+        return Failed(f"the other replicas of {queues_in(detail)[0]} have not caught up yet. {_RETRY}")
+    if isinstance(what, str) and what in _COUNTED:
+        return Failed(_COUNTED[what].format(detail))
+    atoms = _atoms_in(result)
+    log.debug("the script on %s returned: %s", node, " ".join(atoms))
+    if any("timeout" in atom for atom in atoms):
+        return Unknown(f"RabbitMQ timed out, and may still make the change. The log of {node} has the details")
+    known = next((_KNOWN[atom] for atom in atoms if atom in _KNOWN), None)
+    return Failed(known or f"RabbitMQ refused the change. Search the log of {node} for selfheal.cluster to see why")
+
+
+def is_already_forgotten(result: Any) -> bool:
+    return "not_a_cluster_node" in _atoms_in(result)
+
+
+def would_be_lost(queues: Sequence[str]) -> Failed:
+    return Failed(f"{some(queues)} would now be lost with it, and policy.accept_loss does not allow that")
+
+
+def _atoms_in(result: Any) -> list[str]:
+    """Return the first atoms in nested tuples. Any other term could be user data."""
+    found: list[str] = []
+    rest: list[Any] = [result]
+    while rest and len(found) < _MOST_ATOMS:
+        one = rest.pop(0)
+        if isinstance(one, tuple):
+            rest = [*one, *rest]
+        elif isinstance(one, str) and one.isprintable():
+            found.append(str(one))
+    return found

@@ -1,0 +1,133 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Determines from the nodes' views which nodes are the cluster, and how the other nodes relate to it. No I/O."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Mapping, Optional
+
+from .replies import Definition, RabbitView
+
+Views = Mapping[str, RabbitView]
+
+
+@dataclass(frozen=True)
+class Layout:
+    """The clusters among the nodes on which RabbitMQ runs.
+
+    ``responding``: the views of those nodes; there is at least one.
+    """
+
+    responding: Views
+
+    @cached_property
+    def forgotten(self) -> frozenset[str]:
+        """The nodes with a stale member list: they have no quorum, and members that have one no longer list them."""
+        proven = [view for view in self.responding.values() if has_quorum(view)]
+        return frozenset(
+            name
+            for name, view in self.responding.items()
+            if not has_quorum(view) and any(is_same_cluster(view, one) and name not in one.members for one in proven)
+        )
+
+    @cached_property
+    def views(self) -> Views:
+        """The views that count, which are all but the stale ones."""
+        return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten}
+
+    @cached_property
+    def main(self) -> RabbitView:
+        """A node of the cluster that the topology manages. Among lone nodes, the one that others can join unharmed."""
+        return max(
+            self.views.values(), key=lambda view: (_rank(view), 0 if view.peers else len(view.definitions or ()))
+        )
+
+    @cached_property
+    def related(self) -> Views:
+        """The nodes of the main cluster by their own account. In a healthy cluster their lists are equal."""
+        main = self.main
+        return {
+            name: view
+            for name, view in self.views.items()
+            if view is main or (view.peers and is_same_cluster(view, main))
+        }
+
+    @cached_property
+    def inside(self) -> Views:
+        """The members that respond: each lists the main node, and is listed by it."""
+        main = self.main
+        return {
+            name: view for name, view in self.related.items() if name in main.members and main.observer in view.members
+        }
+
+    @cached_property
+    def running(self) -> frozenset[str]:
+        return frozenset(self.inside)
+
+    @cached_property
+    def outside(self) -> Views:
+        """The lone nodes and the members of other clusters."""
+        return {name: view for name, view in self.views.items() if name not in self.related}
+
+    @cached_property
+    def emptied(self) -> frozenset[str]:
+        """The members that lost their disks: the cluster lists them, and they list no peers."""
+        return frozenset(name for name, view in self.outside.items() if name in self.main.peers and not view.peers)
+
+    @cached_property
+    def rival(self) -> Optional[RabbitView]:
+        """A node that cannot join the main cluster, and whose own cluster has an equal claim to be the main one."""
+        equal = (view for view in self.outside.values() if _rank(view) == _rank(self.main))
+        return next((view for view in equal if view.peers or view.data or self.unshared(view)), None)
+
+    def unshared(self, lone: RabbitView) -> frozenset[Definition]:
+        """Return the definitions of a lone node that the cluster lacks, or has with another value."""
+        return (lone.definitions or frozenset()) - (self.main.definitions or frozenset())
+
+
+def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
+    """Return True if two nodes list a common member and are not known to be in different clusters.
+
+    Names alone mislead: a node that lost its disk keeps its name, and starts a new cluster.
+    """
+    if one.members.isdisjoint(other.members):
+        return False
+    if one.cluster_id and other.cluster_id:
+        return one.cluster_id == other.cluster_id
+    return bool(one.peers and other.peers)
+
+
+def mutual_peers(view: RabbitView, views: Views) -> frozenset[str]:
+    """Return the peers of a node that respond, are in its cluster and list it too."""
+    peers = (views[name] for name in view.peers & views.keys())
+    return frozenset(peer.observer for peer in peers if view.observer in peer.peers and is_same_cluster(view, peer))
+
+
+def is_majority(view: RabbitView, peers: frozenset[str]) -> bool:
+    """Return True if a node and these peers are more than half of the node's member list."""
+    return 2 * (len(peers) + 1) > len(view.members)
+
+
+def has_quorum(view: RabbitView) -> bool:
+    """Return True if a node has just proved that it can work with a majority of its members."""
+    return view.has_leader and is_majority(view, view.reached or frozenset())
+
+
+def is_cut_off(view: RabbitView) -> bool:
+    """Return True if a majority of a node's members responds to the driver, but not to the node."""
+    return view.reached is not None and not has_quorum(view)
+
+
+def has_data(view: RabbitView) -> bool:
+    """Return False if a lone node has no messages, or if a cluster is known to have no queues."""
+    if not view.peers:
+        return bool(view.data)
+    return view.definitions is None or any(one.kind in ("queue", "stream") for one in view.definitions)
+
+
+def _rank(view: RabbitView) -> tuple[bool, int]:
+    """An empty cluster never outranks a node with data. Otherwise the larger cluster wins."""
+    return has_data(view), len(view.members)

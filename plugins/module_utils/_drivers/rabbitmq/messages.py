@@ -1,0 +1,146 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The explanations and advice for nodes and queues that need an operator. No advice deletes the only copy of data."""
+
+from __future__ import annotations
+
+from itertools import groupby
+from typing import Collection, Iterable, Iterator, Optional
+
+from .replies import Definition, RabbitView, ReplicaProblem
+
+GUIDE = "docs/docsite/rst/rabbitmq.rst"
+_MOST_NAMED = 3
+
+RUNS_OUTSIDE = (
+    "a node of this name runs outside the cluster, as after the loss of its disk. Shut that node down to have the "
+    "member removed, or list it to have it joined"
+)
+FORGOTTEN = "the cluster has forgotten it, and it still has its old member list"
+REJOIN_FORGOTTEN = (
+    "its member list is stale, so it cannot rejoin as it is. The other members need no restart. If it serves clients, "
+    "move its messages to the cluster. Then end its process, rename its data directory and start it, and the next run "
+    f'joins it. See "A forgotten node comes back" in {GUIDE}'
+)
+
+
+def some(names: Collection[str]) -> str:
+    """Join the first few names in sorted order, and count the rest."""
+    more = f" and {len(names) - _MOST_NAMED} more" if len(names) > _MOST_NAMED else ""
+    return ", ".join(sorted(names)[:_MOST_NAMED]) + more
+
+
+def why_inactive(view: RabbitView) -> str:
+    """Explain why RabbitMQ does not run on an Erlang node that responds."""
+    peers = f" ({some(view.peers)})" if view.peers else ""
+    if_gone = f'If they are gone for good, see "Most members are gone" in {GUIDE}'
+    if view.state == "absent":
+        return "RabbitMQ does not run on this Erlang node. Check the node's name and port"
+    if view.state == "stopped":
+        return "RabbitMQ is stopped, although its Erlang node runs. Start it with rabbitmqctl start_app"
+    if view.state == "autoheal":
+        return "RabbitMQ is being restarted by autoheal after a partition, and resumes by itself"
+    if view.state == "booting" and not view.peers:
+        return "RabbitMQ is still booting"
+    if view.state == "booting":
+        return f"RabbitMQ is still booting, and may be waiting for the other members{peers}. {if_gone}"
+    cause = "a majority of its cluster" if view.state == "pause_minority" else "any of its preferred nodes"
+    return (
+        f"RabbitMQ is paused by {view.state}, because it cannot reach {cause}. It keeps its data, and resumes by "
+        f"itself when the other members{peers} are back. {if_gone}"
+    )
+
+
+def would_lose(data: Collection[str], unshared: Collection[Definition], cluster: Iterable[Definition]) -> str:
+    """Explain what a lone node would lose by joining."""
+    if data:
+        return (
+            f"joining would delete its data: {some(data)}. It joins once all its queues run and have no messages and "
+            "no consumers. Consume the messages, or move them to the cluster with a shovel"
+        )
+    defined = {(one.kind, one.name) for one in cluster}
+    names = {
+        f"{one.kind} {one.name}" + (" (differs from the cluster's)" if (one.kind, one.name) in defined else "")
+        for one in unshared
+    }
+    return (
+        f"joining would delete definitions that the cluster does not have: {some(names)}. Create them in the cluster "
+        "(rabbitmqctl export_definitions, import_definitions), or delete them on the node"
+    )
+
+
+def in_other_cluster(view: RabbitView, main: RabbitView, is_empty: bool) -> str:
+    """Explain why a member of a second cluster does not join."""
+    start = f"it is in another cluster, with {some(view.peers)}, and clusters are never merged"
+    if is_empty:
+        return (
+            f"{start}. That cluster has no queues, so the cluster of {main.observer} counts. Export any definitions "
+            "that you need, then run rabbitmqctl stop_app, reset and start_app on each node of the empty cluster"
+        )
+    return f'{start}. See "Two clusters" in {GUIDE}'
+
+
+def tie(main: RabbitView, rival: RabbitView) -> str:
+    return (
+        f"{main.observer} and {rival.observer} are in separate clusters of the same size, and each would lose "
+        f'something by joining the other. See "Two clusters" in {GUIDE}'
+    )
+
+
+def disagreement(one: RabbitView, other: RabbitView) -> Optional[str]:
+    """Explain why two members do not work together although both run, or return None if they do."""
+    names, advice = f"{one.observer} and {other.observer}", f'If this lasts, see "Partitions" in {GUIDE}'
+    if one.members != other.members:
+        return f"{names} list different members. {advice}"
+    if one.observer in other.down or other.observer in one.down:
+        return f"{names} both run, but are partitioned from each other. {advice}"
+    return None
+
+
+def replica_faults(problems: Iterable[ReplicaProblem], version: str) -> Iterator[str]:
+    """Yield one message for each kind of problem on each node."""
+    by_cause = groupby(sorted(problems), lambda one: (one.problem, one.node))
+    for (problem, node), group in by_cause:
+        queues = [one.queue for one in group]
+        if problem == "not_member":
+            yield from _counted_although_forgotten(node, queues, version)
+        elif problem == "no_quorum":
+            yield (
+                f"{some(queues)} cannot work, because most replicas cannot vote. Bring back the nodes with the other "
+                f'replicas, or see "A queue has no quorum" in {GUIDE}'
+            )
+        elif problem == "no_leader":
+            yield "the stream coordinator has no leader. It elects one within seconds if most of its members run"
+        elif problem == "not_in_coordinator":
+            yield (
+                f"{node} is not yet a member of the stream coordinator. RabbitMQ adds it within a minute. If it does "
+                "not, restart the members one at a time"
+            )
+        elif problem == "learner":
+            yield f"the new replica of {some(queues)} on {node} has no vote until it has caught up"
+        elif problem == "unknown":
+            yield f"{node} did not report in time whether its replica of {some(queues)} runs"
+        elif problem == "stopped":
+            yield (
+                f"the replica of {some(queues)} on {node} does not run. If the node is in maintenance mode, run "
+                "rabbitmq-upgrade revive on it. Otherwise see its log, and restart it if the replica does not recover"
+            )
+
+
+def _counted_although_forgotten(node: str, queues: Collection[str], version: str) -> Iterator[str]:
+    remedies = {
+        "queue": f"Run: rabbitmq-queues shrink {node}",
+        "stream": f"Run for each: rabbitmq-streams delete_replica --vhost VHOST STREAM {node}",
+    }
+    if version.startswith(("3.10.", "3.11.")):
+        remedies["stream"] = f'See "A queue counts a forgotten node" in {GUIDE}'
+    for kind, remedy in remedies.items():
+        of_kind = [queue for queue in queues if queue.startswith(f"{kind}:")]
+        if of_kind:
+            yield f"{node} is not a member, but still counts towards the quorum of {some(of_kind)}. {remedy}"
+    if any(queue.startswith("coordinator:") for queue in queues):
+        yield (
+            f"{node} is not a member, but still counts towards the quorum of the stream coordinator. If this lasts for "
+            f'more than a minute, see "A queue counts a forgotten node" in {GUIDE}'
+        )

@@ -1,0 +1,24 @@
+%% Copyright (c) 2026, the selfheal.cluster maintainers
+%% GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+%% SPDX-License-Identifier: GPL-3.0-or-later
+
+%% Tracks the quorum queue replicas that members lost with their disks.
+%%
+%% A pending replica, [NodeName, VHost, QueueName], must be added again. The cluster stores the pending replicas in a
+%% global parameter, so that the next run continues the work of a killed run.
+-module(pending).
+-export([pending_replicas/0, save_pending_replicas/1, add_pending_replicas/1]).
+
+pending_replicas() ->
+    case rabbit_runtime_parameters:value_global(selfheal_cluster_copies) of
+        not_found -> [];
+        Pending -> Pending
+    end.
+
+save_pending_replicas([]) ->
+    rabbit_runtime_parameters:clear_global(selfheal_cluster_copies, <<"selfheal.cluster">>);
+save_pending_replicas(Pending) ->
+    rabbit_runtime_parameters:set_global(selfheal_cluster_copies, Pending, <<"selfheal.cluster">>).
+
+add_pending_replicas([]) -> ok;
+add_pending_replicas(New) -> save_pending_replicas(lists:usort(New ++ pending_replicas())).

@@ -1,0 +1,111 @@
+%% Copyright (c) 2026, the selfheal.cluster maintainers
+%% GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+%% SPDX-License-Identifier: GPL-3.0-or-later
+
+%% Determines which replicas of quorum queues and streams can vote now.
+%%
+%% A survey is #{nodes := RunningMembers, problems := #{{Node, QueueResource} => Problem}}. A problem is one of:
+%%   missing   a quorum queue lists the replica, and the node does not have it. With Khepri a node that lost its disk
+%%             can rejoin by itself, and then looks like any other member.
+%%   stopped   the replica does not run, or is still reading its log
+%%   learner   the replica of a quorum queue has no vote until it has caught up
+%%   unknown   the node did not report its replicas in time
+-module(replica_states).
+-export([survey_replicas/1, replica_problem/3, has_quorum/2, has_quorum_without/3, others_hold_all_messages/3,
+         queues_at_risk/3]).
+-import(cluster, [connected_members/1]).
+-import(queues, [all_queues/0, replica_nodes/1, needs_majority/1, is_stream/1, is_quorum_queue/1, queue_label/1]).
+
+%% Return a survey with the problems that last for two seconds. A new queue is listed before its replicas exist.
+survey_replicas(Members) ->
+    Nodes = connected_members(Members),
+    First = replica_problems(Nodes),
+    Lasting = case map_size(First) of
+        0 ->
+            First;
+        _ ->
+            timer:sleep(2000),
+            maps:with(maps:keys(First), replica_problems(Nodes))
+    end,
+    #{nodes => Nodes, problems => Lasting}.
+
+replica_problems(Nodes) ->
+    case [Queue || Queue <- all_queues(), needs_majority(Queue)] of
+        [] ->
+            #{};
+        Queues ->
+            Local = maps:from_list(lists:zip(Nodes, local_replicas(Nodes))),
+            maps:from_list([{{Node, amqqueue:get_name(Queue)}, Problem}
+                            || Queue <- Queues, Node <- replica_nodes(Queue), is_map_key(Node, Local),
+                               Problem <- [local_problem(Queue, maps:get(Node, Local))], Problem =/= none])
+    end.
+
+%% Return for each node its registered Ra servers, the states of those that run, and its running stream replicas.
+local_replicas(Nodes) ->
+    Combine = fun
+        ({ok, Registered}, {ok, {_, States}}, {ok, Streams}) ->
+            {maps:from_list(Registered), States,
+             maps:from_list([{unicode:characters_to_binary(Id), Pid} || {Id, Pid, _, _} <- Streams, is_pid(Pid)])};
+        (_, _, _) ->
+            unknown
+    end,
+    lists:zipwith3(Combine,
+                   erpc:multicall(Nodes, ra_directory, list_registered, [quorum_queues], 2000),
+                   erpc:multicall(Nodes, rabbit_quorum_queue, all_replica_states, [], 2000),
+                   erpc:multicall(Nodes, supervisor, which_children, [osiris_server_sup], 2000)).
+
+local_problem(_, unknown) ->
+    unknown;
+local_problem(Queue, {Registered, States, Streams}) ->
+    case {is_stream(Queue), amqqueue:get_pid(Queue)} of
+        {true, _} ->
+            StreamId = unicode:characters_to_binary(maps:get(name, amqqueue:get_type_state(Queue))),
+            case is_map_key(StreamId, Streams) of true -> none; false -> stopped end;
+        {false, {RaName, _}} when is_map_key(RaName, Registered) ->
+            case maps:get(RaName, States, stopped) of
+                State when State =:= promotable; State =:= non_voter -> learner;
+                State when State =:= stopped; State =:= recover; State =:= recovered -> stopped;
+                _ -> none
+            end;
+        {false, _} ->
+            missing
+    end.
+
+%% Return the problem of the replica on Node, or `none`.
+replica_problem(Node, Queue, #{problems := Problems}) ->
+    maps:get({Node, amqqueue:get_name(Queue)}, Problems, none).
+
+%% Return the nodes whose replica can vote now. The replicas of a stream stop for each election and vote while they are
+%% stopped, so for a stream it is enough that the node runs.
+voters(Queue, #{nodes := Nodes} = Survey) ->
+    [Node || Node <- replica_nodes(Queue), lists:member(Node, Nodes),
+             not is_quorum_queue(Queue) orelse replica_problem(Node, Queue, Survey) =:= none].
+
+%% Return true if the queue can elect a leader. Raft does not count learners towards the majority.
+has_quorum(Queue, Survey) ->
+    Counted = [Node || Node <- replica_nodes(Queue), replica_problem(Node, Queue, Survey) =/= learner],
+    2 * length(voters(Queue, Survey)) > length(Counted).
+
+has_quorum_without(Node, Queue, Survey) ->
+    2 * length(voters(Queue, Survey) -- [Node]) > length(replica_nodes(Queue)).
+
+%% Return true if at least half of the replicas vote without Node. Every majority includes one of that half.
+others_hold_all_messages(Node, Queue, Survey) ->
+    2 * length(voters(Queue, Survey) -- [Node]) >= length(replica_nodes(Queue)).
+
+%% Return the sorted labels of the queues and streams that would lose their last replica or their quorum with Node.
+%% IsEmptied: Node has already lost its replicas, and will rejoin.
+queues_at_risk(Node, IsEmptied, Survey) ->
+    lists:usort([queue_label(Queue)
+                 || Queue <- all_queues(), lists:member(Node, replica_nodes(Queue)),
+                    amqqueue:get_exclusive_owner(Queue) =:= none, not survives(Queue, Node, IsEmptied, Survey)]).
+
+survives(Queue, Node, IsEmptied, Survey) ->
+    Others = length(voters(Queue, Survey) -- [Node]),
+    case {needs_majority(Queue), IsEmptied} of
+        {false, _} -> Others > 0;
+        %% With the vote of the emptied node, the half that holds all messages elects a leader.
+        {true, true} -> others_hold_all_messages(Node, Queue, Survey);
+        %% The removal needs a quorum, and so do the replicas that remain.
+        {true, false} -> has_quorum(Queue, Survey) andalso 2 * Others > length(replica_nodes(Queue)) - 1
+    end.
