@@ -21,39 +21,70 @@ options:
       - V(kubernetes) reads EndpointSlices, Endpoints or Pods from the API server.
       - V(dns) reads the A and AAAA records of O(config.query). V(dns_srv) reads its SRV records.
       - V(kubernetes_dns) and V(kubernetes_dns_srv) read the DNS records of a headless Kubernetes Service.
-      - V(static) uses the list in O(config.nodes), which you can fill from any other source.
+      - V(static) uses the list in O(config.nodes), which is fixed for the whole run.
       - V(local_epmd) queries the Erlang port mapper (epmd) on the local host for its registered nodes. V(erlang_hosts)
         queries epmd on each host in a C(.hosts.erlang) file.
       - V(gossip) listens for libcluster heartbeats. It may miss a node that is running, so it never prunes unless the
         policy sets C(prune_unauthoritative).
       - V(rancher) queries Rancher's metadata service for the containers of the service in which the module runs.
+      - V(inventory) reads the Ansible inventories in O(config.sources) with C(ansible-inventory), again for every poll
+        and without their cache. A source that cannot be parsed makes the discovery fail. A warning from an inventory
+        plugin, or a host without an address, makes it partial.
+      - V(command) runs O(config.argv) for every poll, and reads a JSON list of nodes from its output.
     type: str
     required: true
   config:
     description:
       - The options of the strategy. An option that the chosen O(strategy) does not support is an error.
-      - V(kubernetes) takes C(api_key), C(ca_cert), C(cluster_domain), C(context), C(field_selector), C(host),
-        C(include_not_ready), C(kubeconfig), C(lookup), C(mode), C(namespace), C(namespaces), C(node_basename),
+      - V(kubernetes) takes C(api_key), C(ca_cert), C(cluster_domain), C(context), C(epmd_port), C(field_selector),
+        C(host), C(include_not_ready), C(kubeconfig), C(lookup), C(mode), C(namespace), C(namespaces), C(node_basename),
         C(node_basename_label), C(page_size), C(port_name), C(selector), C(service_name), C(timeout) and
         C(validate_certs).
-      - V(dns) takes C(nameservers), C(node_basename), C(port), C(query), C(tcp), C(timeout) and C(types).
-      - V(dns_srv) takes C(nameservers), C(node_basename), C(port), C(query), C(tcp) and C(timeout).
-      - V(kubernetes_dns) takes C(nameservers), C(node_basename), C(port), C(service), C(tcp), C(timeout) and C(types).
-      - V(kubernetes_dns_srv) takes C(cluster_domain), C(nameservers), C(namespace), C(node_basename), C(port),
-        C(service), C(tcp) and C(timeout).
+      - V(dns) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(query), C(tcp), C(timeout) and C(types).
+      - V(dns_srv) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(query), C(tcp) and C(timeout).
+      - V(kubernetes_dns) takes C(epmd_port), C(nameservers), C(node_basename), C(port), C(service), C(tcp),
+        C(timeout) and C(types).
+      - V(kubernetes_dns_srv) takes C(cluster_domain), C(epmd_port), C(nameservers), C(namespace), C(node_basename),
+        C(port), C(service), C(tcp) and C(timeout).
       - V(static) takes C(nodes) and C(verbatim).
       - V(local_epmd) takes C(epmd_port), C(node_host) and C(timeout).
       - V(erlang_hosts) takes C(epmd_port), C(hosts_file) and C(timeout).
       - V(gossip) takes C(broadcast_only), C(if_addr), C(listen), C(multicast_addr), C(multicast_if), C(multicast_ttl),
         C(port) and C(secret).
-      - V(rancher) takes C(host), C(include_not_ready), C(node_basename) and C(timeout).
+      - V(rancher) takes C(epmd_port), C(host), C(include_not_ready), C(node_basename) and C(timeout).
+      - V(inventory) takes C(address_variable), C(ansible_directory), C(directory), C(epmd_port), C(hosts),
+        C(name_variable), C(node_basename), C(port_variable), C(sources), C(state_variable), C(timeout), C(vault_ids)
+        and C(verbatim).
+      - V(command) takes C(argv), C(directory), C(epmd_port), C(node_basename), C(timeout) and C(verbatim).
     type: dict
     default: {}
     suboptions:
+      address_variable:
+        description:
+          - For V(inventory). The host variable with the node's address, such as V(private_ip_address). A host without
+            it makes the discovery partial.
+          - In all options that name a variable, dots select keys of a dictionary, as in V(tags.Name). The value must
+            not be a template or an inline Vault value, because C(ansible-inventory) resolves neither. Only these
+            variables and C(inventory_hostname) become attributes of the node.
+          - The default is C(ansible_host), or else the host's name. If other hosts have C(ansible_host), that name must
+            be an IP address or contain a dot.
+        type: str
+      ansible_directory:
+        description:
+          - For V(inventory). The directory in which C(ansible-inventory) runs, and so looks for C(ansible.cfg).
+          - On the controller, the default is the directory in which Ansible was started.
+        type: path
       api_key:
         description:
           - For V(kubernetes). The bearer token for the API server.
         type: str
+      argv:
+        description:
+          - For V(command). Required. The program and its arguments, as a list of strings. No shell is used. Pass
+            secrets in the environment or in files, since other users of the host can see the arguments.
+          - The program must print one JSON list with entries as in O(config.nodes), of at most 4 MB, and exit with 0.
+            Otherwise the discovery fails. An invalid entry, or any text on standard error, makes it partial.
+        type: raw
       broadcast_only:
         description:
           - For V(gossip). Whether the nodes send heartbeats to a broadcast address. If so, no multicast group is
@@ -73,11 +104,19 @@ options:
         description:
           - For V(kubernetes). The kubeconfig context to use. The default is the current context.
         type: str
+      directory:
+        description:
+          - For V(inventory) and V(command). The directory in which relative paths start, and in which the command runs.
+          - On the controller, the default is the directory of the cluster file, or of the playbook if the topology has
+            no cluster file. On another host it is the module's working directory.
+        type: path
       epmd_port:
         description:
-          - For V(local_epmd) and V(erlang_hosts). The port of the Erlang port mapper (epmd). V(local_epmd) connects to
-            it on 127.0.0.1, V(erlang_hosts) on every listed host.
-          - The default is V(4369).
+          - For V(kubernetes), V(dns), V(dns_srv), V(kubernetes_dns), V(kubernetes_dns_srv), V(local_epmd),
+            V(erlang_hosts), V(rancher), V(inventory) and V(command). The port of the Erlang port mapper (epmd).
+          - V(local_epmd) connects to it on 127.0.0.1, V(erlang_hosts) on every listed host. The other strategies use it
+            only if O(config.node_basename) is a pattern.
+          - The default is V(4369). With a pattern, it is the driver's C(epmd_port) if that is set to a number.
         type: int
       field_selector:
         description:
@@ -89,6 +128,12 @@ options:
           - For V(kubernetes) and V(rancher). The URL of the API server (V(kubernetes)) or of the metadata service
             (V(rancher)).
           - The default with V(rancher) is V(http://rancher-metadata). C(/latest/self/service) is appended to the URL.
+        type: str
+      hosts:
+        description:
+          - For V(inventory). The Ansible host pattern that selects the nodes, such as V(role_chat) or V(chat:&prod).
+          - The discovery fails if any part of the pattern matches no group or host, even a part that excludes hosts.
+          - The default is V(all).
         type: str
       hosts_file:
         description:
@@ -151,6 +196,12 @@ options:
             It has no effect, because this strategy only listens.
           - A value that is not between 0 and 255 is an error.
         type: int
+      name_variable:
+        description:
+          - For V(inventory). The host variable with the node's name, such as V(inventory_hostname). A value without
+            C(@) gets O(config.node_basename) as its prefix.
+          - By default the name is formed from the address.
+        type: str
       nameservers:
         description:
           - For V(dns), V(dns_srv), V(kubernetes_dns) and V(kubernetes_dns_srv). The nameservers to query, in order.
@@ -172,10 +223,14 @@ options:
         elements: str
       node_basename:
         description:
-          - For V(kubernetes), V(dns), V(dns_srv), V(kubernetes_dns), V(kubernetes_dns_srv) and V(rancher). The part of
-            every node's name before the C(@). Libcluster calls it C(application_name) in some strategies.
-          - The drivers V(erlang) and V(ejabberd) require it. If it is not set, a node's name is just its address or
-            host name, which suits systems such as etcd.
+          - For V(kubernetes), V(dns), V(dns_srv), V(kubernetes_dns), V(kubernetes_dns_srv), V(rancher), V(inventory)
+            and V(command). The part of every node's name before the C(@). Libcluster calls it C(application_name) in
+            some strategies.
+          - The drivers V(erlang) and V(ejabberd) require it, unless the source lists names that contain C(@). If it is
+            not set, a node's name is just its address or host name, which suits systems such as etcd.
+          - A pattern with C(*) or C(?), such as V(shop-*), is for names that change with each deploy. The epmd at each
+            address is queried, and each name that matches is a node. An address without a matching name makes the
+            discovery partial.
         type: str
       node_basename_label:
         description:
@@ -222,6 +277,11 @@ options:
           - If it is not set and a node has exactly one TCP port, the driver tries that port when its usual port refuses
             connections.
         type: str
+      port_variable:
+        description:
+          - For V(inventory). The host variable with the port on which the driver reaches the node. A host without it
+            makes the discovery partial.
+        type: str
       query:
         description:
           - For V(dns) and V(dns_srv). Required. The fully qualified name to query. DNS search domains are not applied.
@@ -250,6 +310,20 @@ options:
           - With O(config.mode=hostname) it is also part of the node names. It is required if that mode is combined with
             O(config.lookup=pods).
         type: str
+      sources:
+        description:
+          - For V(inventory). Required. The inventory files, scripts and directories, as for C(ansible-inventory -i).
+            They must not include a cluster file.
+          - Ansible's configuration and environment apply, including credentials and Vault password files. Cached facts
+            and extra variables do not.
+        type: list
+        elements: str
+      state_variable:
+        description:
+          - For V(inventory). The host variable with the node's state, V(ready), V(not_ready) or V(terminating). A host
+            with another value, or without one, is not ready and makes the discovery partial.
+          - By default every node is ready.
+        type: str
       tcp:
         description:
           - For V(dns), V(dns_srv), V(kubernetes_dns) and V(kubernetes_dns_srv). Whether to query over TCP only.
@@ -259,10 +333,12 @@ options:
       timeout:
         description:
           - For V(kubernetes), V(dns), V(dns_srv), V(kubernetes_dns), V(kubernetes_dns_srv), V(local_epmd),
-            V(erlang_hosts) and V(rancher). How long to wait for the source before the discovery fails.
+            V(erlang_hosts), V(rancher), V(inventory) and V(command). How long to wait for the source before the
+            discovery fails.
           - The timeout applies to each page with V(kubernetes), to each host with V(erlang_hosts), and otherwise to the
             whole discovery. It is divided equally among several nameservers.
-          - The default is V(10) seconds with V(kubernetes), otherwise V(5) seconds.
+          - The default is V(60) seconds with V(inventory), V(30) with V(command), V(10) with V(kubernetes), and
+            otherwise V(5).
         type: str
       types:
         description:
@@ -276,10 +352,17 @@ options:
           - For V(kubernetes). Whether the certificate of the API server is verified.
           - The default is the setting in the kubeconfig, otherwise V(true).
         type: bool
+      vault_ids:
+        description:
+          - For V(inventory). Vault password files or scripts, as for C(--vault-id), in addition to those in Ansible's
+            configuration and environment. A password that was typed at a prompt cannot be used.
+          - On the controller, the default is those given with C(--vault-id) and C(--vault-password-file).
+        type: list
+        elements: str
       verbatim:
         description:
-          - For V(static). Whether to use each entry exactly as written. If false, a port is split off the name and the
-            address.
+          - For V(static), V(inventory) and V(command). Whether to use each entry exactly as written. If false, a port
+            is split off the name and the address.
           - The default is V(true) with the driver V(exec) and with task files, otherwise V(false).
         type: bool
 """

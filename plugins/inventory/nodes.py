@@ -127,7 +127,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from ansible.errors import AnsibleError
+from ansible.errors import AnsibleError, AnsibleParserError
 from ansible.inventory.data import InventoryData
 from ansible.inventory.host import Host
 from ansible.parsing.dataloader import DataLoader
@@ -137,6 +137,7 @@ from ansible.template import trust_as_template
 from ..module_utils._config.topology import source_params
 from ..module_utils._model.nodes import COMPLETE
 from ..module_utils._model.options import Source
+from ..module_utils._strategies.common.programs import NESTED_PROBLEM, NESTED_VARIABLE
 from ..plugin_utils._inventory.cluster_file import (
     RESERVED_NAMES,
     check_filters,
@@ -149,6 +150,7 @@ from ..plugin_utils._inventory.cluster_file import (
     load_host_vars,
     problem_vars,
 )
+from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import content_of, is_cluster_file
 from ..plugin_utils._inventory.source_options import (
@@ -179,6 +181,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path)
+        if os.environ.get(NESTED_VARIABLE):
+            raise AnsibleParserError(f"{path}: {NESTED_PROBLEM}")
         self._problems = InventoryProblems(path)
         self._path = path
         try:
@@ -306,7 +310,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         return f"{self.get_cache_key(path)}_{digest_of(topology, params)}"
 
     def _source(self, topology: str, options: Mapping[str, Any]) -> Source:
-        return source_from(topology, self._templated(options))
+        return source_from(topology, with_controller_paths(self._templated(options), os.path.dirname(self._path)))
 
     def _templated(self, options: Mapping[str, Any]) -> dict[str, Any]:
         self.templar.available_variables = self._vars

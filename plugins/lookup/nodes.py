@@ -27,6 +27,8 @@ options:
   strategy:
     required: false
 notes:
+  - Relative paths in O(config) start in the directory of the cluster file that defines O(topology), or else of the one
+    that defines the current host, or else in the directory of the playbook.
   - Use it with C(query) or C(wantlist=True), since it returns a list.
 seealso:
   - module: selfheal.cluster.nodes_info
@@ -70,6 +72,7 @@ from typing import Any
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
+from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.source_options import PluginError, discovery_from, nodes_with_warnings, source_from
 
 _OPTIONS = ("topology", "strategy", "config")
@@ -85,10 +88,21 @@ class LookupModule(LookupBase):
                 if not isinstance(term, Mapping):
                     options = ", ".join(_OPTIONS)
                     raise AnsibleLookupError(f"{term!r} is not a topology. Pass a dictionary with {options}.")
-                nodes += _discovered({**shared, **term})
+                params = {**shared, **term}
+                nodes += _discovered(
+                    with_controller_paths(params, self._directory(params["topology"], variables or {}))
+                )
         finally:
             _remove_client_files()
         return nodes
+
+    def _directory(self, topology: Any, variables: Mapping[str, Any]) -> str:
+        """Return where relative paths start: beside the topology's cluster file, this host's, or the playbook."""
+        if topology in variables.get("groups", {}).get("topologies", ()):
+            variables = variables["hostvars"][topology]
+        templar: Any = self._templar
+        loader: Any = self._loader
+        return str(templar.template(variables.get("topology_directory")) or loader.get_basedir())
 
 
 def _remove_client_files() -> None:

@@ -102,4 +102,5 @@ def test_unregistered_node_is_looked_up_separately_and_reported(registered: tupl
         seen = views([*names, gone], server)
     assert seen["read"] == set(names)
     assert "not registered with epmd" in seen["unreachable_nodes"][gone]
-    assert sorted(server.kinds) == [NAMES, PORT]
+    assert "epmd lists app0, app1, app2" in seen["unreachable_nodes"][gone]
+    assert server.kinds == [NAMES, PORT, NAMES]

@@ -10,8 +10,9 @@ from typing import Any, Collection, Mapping, Optional, Sequence
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from .._drivers import registry as drivers
+from .._model.endpoints import port_of
 from .._model.errors import OptionError
-from .._model.names import check_node_name, why_not_a_host
+from .._model.names import check_node_name, is_basename_pattern, why_not_a_host
 from .._model.nodes import Node
 from .._model.options import (
     CALLS,
@@ -41,16 +42,23 @@ _OPTIONAL_FEATURES = {**{call: call for call in CALLS}, FENCE: f"policy.{FENCE}"
 
 
 def source_params(options: Mapping[str, Any]) -> dict[str, Any]:
-    """Return ``strategy`` and ``config`` of a topology, with the default of ``verbatim`` that follows from its driver.
+    """Return ``strategy`` and ``config`` of a topology, with the defaults that follow from its driver.
 
-    Commands and task files use names and addresses as they are written, such as ``system@10.0.0.1:2552``.
+    Commands and task files use names and addresses as they are written, such as ``system@10.0.0.1:2552``, so they turn
+    ``verbatim`` on. A ``node_basename`` pattern queries the same epmd port as the driver.
     """
     params = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-    config = params.get("config")
+    config, driver_config = params.get("config"), options.get("driver_config")
+    if not isinstance(config, Mapping) or params.get("strategy") not in strategies.NAMES:
+        return params
+    defaults: dict[str, Any] = {}
     has_own_commands = options.get("driver") == "exec" or options.get("list_nodes_tasks")
-    if has_own_commands and params.get("strategy") == _STATIC and isinstance(config, Mapping):
-        params["config"] = {**config, "verbatim": True} if config.get("verbatim") is None else config
-    return params
+    if has_own_commands and "verbatim" in strategies.options_of(params["strategy"]).names:
+        defaults["verbatim"] = True
+    if is_basename_pattern(config.get("node_basename")) and isinstance(driver_config, Mapping):
+        defaults["epmd_port"] = port_of(driver_config.get("epmd_port"))
+    unset = {key: value for key, value in defaults.items() if value and config.get(key) is None}
+    return {**params, "config": {**config, **unset}} if unset else params
 
 
 def source_of(params: Mapping[str, Any]) -> Source:
@@ -86,6 +94,12 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     _check_ranges("driver_config", options, driver_config)
     overridden = options.check_nodes(driver_config, _checked_nodes(driver, options, source))
     options.check_source(driver_config, source.strategy, strategy_options)
+    if is_basename_pattern(source.config.get("node_basename")) and driver_config.get("transport") == "port_forward":
+        raise OptionError(
+            "config.node_basename",
+            "a pattern needs direct access to epmd, which transport 'port_forward' does not have. Use the exact "
+            "basename, or config.node_basename_label",
+        )
     preset = driver_config[options.other_driver] if options.other_driver else None
     policy = policy_of(
         params.get("policy") or {}, source.config, strategy_options.may_omit_live_members, options.keeps_table
@@ -188,14 +202,17 @@ def _checked_nodes(driver: str, options: DriverOptions, source: Source) -> Seque
     """Check that the source yields nodes of the form that the driver needs, and return those of a static list."""
     config = source.config
     has_basename = config.get("node_basename") or config.get("node_basename_label")
-    if options.erlang_names and "node_basename" in config and not has_basename:
+    has_full_names = strategies.options_of(source.strategy).lists_full_names(config)
+    if options.erlang_names and "node_basename" in config and not (has_basename or has_full_names):
         raise OptionError("config.node_basename", f"is required by driver {driver!r}")
-    if source.strategy != _STATIC or not (options.erlang_names or options.keeps_table):
+    if not (options.erlang_names or options.keeps_table):
         return ()
-    if config["verbatim"]:
+    if config.get("verbatim"):
         raise OptionError(
             "config.verbatim", f"is not supported by driver {driver!r}, which needs the host and the port separately"
         )
+    if source.strategy != _STATIC:
+        return ()
     nodes = strategies.discover(source).nodes
     for index, (entry, node) in enumerate(zip(config["nodes"], nodes)):
         option = f"config.nodes[{index}]"

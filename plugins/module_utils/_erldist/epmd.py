@@ -8,9 +8,11 @@ from __future__ import annotations
 import asyncio
 import errno
 import re
-from typing import Callable, Optional
+from typing import Callable, Optional, Sequence
 
 from .._io.net import Address, DeadlinePassed, Dial, await_until, dial, resolve_host, with_shared_deadline
+from .._io.text import printable
+from .._model.errors import UnreachableError
 from .errors import EpmdUnreachable, NotRegistered, ProtocolError
 
 _NAMES_REQUEST = b"\x00\x01\x6e"
@@ -18,6 +20,8 @@ _PORT2_REQ = 122
 _PORT2_RESP = 119
 _MAX_PORT_RESPONSE = 4096
 _MAX_NAMES_RESPONSE = 1024 * 1024
+_MAX_SHOWN_NAMES = 10
+_NAMES_HINT_TIMEOUT = 2.0
 _NAME_LINE = re.compile(r"name (\S+) at port ([0-9]{1,5})")
 
 
@@ -37,8 +41,9 @@ async def look_up_port(node: str, address: Address, epmd_port: int, deadline: fl
         where, address, epmd_port, request, _MAX_PORT_RESPONSE, _is_complete_port_response, deadline, dial
     )
     if response[:2] == bytes((_PORT2_RESP, 1)):
+        known = await _registered_names(where, address, epmd_port, deadline, dial)
         raise NotRegistered(
-            f"{node} is not registered with epmd on {address.text(epmd_port)}: check that it is running"
+            f"{node} is not registered with epmd on {address.text(epmd_port)}{known}: check that it is running"
         )
     port = _parse_port(response, name)
     if not port:
@@ -75,6 +80,24 @@ async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, in
             )
         return found
     raise failure
+
+
+def describe_names(registered: Sequence[tuple[str, int]]) -> str:
+    """Return a phrase for messages with the names that an epmd lists."""
+    found = sorted({printable(name[:80]) for name, _port in registered})
+    more = f" and {len(found) - _MAX_SHOWN_NAMES} more" if len(found) > _MAX_SHOWN_NAMES else ""
+    return f"epmd lists {', '.join(found[:_MAX_SHOWN_NAMES]) or 'no nodes'}{more}"
+
+
+async def _registered_names(where: str, address: Address, epmd_port: int, deadline: float, dial: Dial) -> str:
+    """Return the names that epmd lists as a suffix for a message, or nothing if the query fails."""
+    deadline = min(deadline, asyncio.get_running_loop().time() + _NAMES_HINT_TIMEOUT)
+    try:
+        response = await _query(where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, deadline, dial)
+    except UnreachableError:
+        return ""
+    registered = _parse_names(response)
+    return "" if registered is None else f" ({describe_names(registered)})"
 
 
 def _is_complete_port_response(response: bytes) -> bool:

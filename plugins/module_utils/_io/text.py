@@ -40,6 +40,12 @@ def one_line(text: str) -> str:
     return " ".join(printable(text[:_MAX_SCANNED_LENGTH], " ").split())[:MAX_LINE_LENGTH]
 
 
+def to_one_line(output: bytes) -> str:
+    """Shorten a command's output to one printable line, for use in a message."""
+    lines = (line.strip() for line in output[:4096].decode(errors="replace").split("\n"))
+    return printable(" ".join(filter(None, lines))[:200])
+
+
 def masked(text: str, secrets: Iterable[str]) -> str:
     """Mask the given secrets in the text, and anything else that looks like a credential."""
     for secret in sorted(set(secrets), key=len, reverse=True):

@@ -12,6 +12,7 @@ from .addresses import canonical, normalize_host
 from .errors import OptionError
 
 _BASENAME = re.compile(r"[A-Za-z0-9_-]+")
+_WILDCARD = re.compile(r"[*?]")
 _NODE_NAME = re.compile(r"[A-Za-z0-9_-]+@[A-Za-z0-9_.:%-]*[A-Za-z0-9_:][A-Za-z0-9_.:%-]*")
 _OTHER_NAME = re.compile(r"[A-Za-z0-9_:][A-Za-z0-9_.:%-]{0,254}")
 
@@ -63,13 +64,18 @@ def is_basename(text: Any) -> bool:
     return isinstance(text, str) and _BASENAME.fullmatch(text) is not None
 
 
+def is_basename_pattern(text: Any) -> bool:
+    """Return True if the text has a wildcard, and so stands for basenames that epmd has to list."""
+    return isinstance(text, str) and _WILDCARD.search(text) is not None
+
+
 def check_basename(option: str, text: Any) -> None:
-    """Raise :class:`OptionError` unless the text is a valid basename."""
-    if not is_basename(text):
+    """Raise :class:`OptionError` unless the text is a valid basename, which may have wildcards."""
+    if not is_basename(_WILDCARD.sub("x", text) if isinstance(text, str) else text):
         raise OptionError(
             option,
             f"{text!r} is not a valid basename (the part of a node name before '@'). Use only letters, digits, '_' "
-            "and '-'",
+            "and '-', or the wildcards '*' and '?'",
         )
 
 

@@ -67,11 +67,6 @@ def seconds(default: float) -> Option:
     return Option(DURATION, default, check=_check_positive)
 
 
-def basename() -> Option:
-    """Declare the option for the part of node names before the ``@``."""
-    return Option(check=check_basename)
-
-
 def _check_port(option: str, value: int) -> None:
     if not 0 < value < 65536:
         raise OptionError(option, f"{value!r} is not a port from 1 to 65535")
@@ -80,6 +75,10 @@ def _check_port(option: str, value: int) -> None:
 def _check_positive(option: str, value: float) -> None:
     if not 0 < value <= SECONDS_PER_DAY:
         raise OptionError(option, f"{value!r} must be greater than 0 and at most {SECONDS_PER_DAY}")
+
+
+BASENAME_OPTIONS = {"node_basename": Option(check=check_basename), "epmd_port": port(4369)}
+"""The part of node names before the ``@``, and the port of the epmd that lists the names if that part is a pattern."""
 
 
 @dataclass(frozen=True)
@@ -143,6 +142,7 @@ class StrategyOptions(Options):
     ``samples``: a complete answer may be a random subset of the nodes.
     ``lacks_not_ready``: a complete answer omits members that are running but not ready.
     ``has_cross_check``: returns whether a confirming discovery queries a cross-check; see ``Discovery.still_running``.
+    ``lists_full_names``: returns whether the source can give the part before the ``@`` without ``node_basename``.
     ``uses_kubernetes_api``: ``config`` describes a Kubernetes API server, which can forward ports to the nodes.
     """
 
@@ -154,6 +154,7 @@ class StrategyOptions(Options):
     samples: bool = False
     lacks_not_ready: bool = False
     has_cross_check: Callable[[Mapping[str, Any]], bool] = never
+    lists_full_names: Callable[[Mapping[str, Any]], bool] = never
     uses_kubernetes_api: bool = False
 
     @property

@@ -20,11 +20,11 @@ from .._model.addresses import (
 )
 from .._model.names import build_node_name
 from .._model.nodes import Discovery, Node
-from .._model.options import Option, StrategyOptions, basename
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, QueryResult, query_records
 
 OPTIONS = StrategyOptions(
-    {"query": Option(required=True), "node_basename": basename(), "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
+    {"query": Option(required=True), **BASENAME_OPTIONS, "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
     source=("query", "node_basename"),
     samples=True,
     has_ttl=True,

@@ -12,12 +12,12 @@ from .._model.addresses import normalize_host, usable_addresses
 from .._model.errors import OptionError
 from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
-from .._model.options import Option, StrategyOptions, basename
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, Srv, query_records
 from .common.service_names import not_headless_message, service_of
 
 OPTIONS = StrategyOptions(
-    {"query": Option(required=True), "node_basename": basename(), **RESOLVER_OPTIONS},
+    {"query": Option(required=True), **BASENAME_OPTIONS, **RESOLVER_OPTIONS},
     source=("query", "node_basename"),
     samples=True,
     has_ttl=True,

@@ -11,24 +11,18 @@ import os
 import re
 import shutil
 import stat
-from typing import Any, Iterator, Mapping, Optional, Sequence, Tuple, Union
+from typing import Any, Iterator, Mapping, Optional
 
-from .._erldist import epmd
 from .._io.text import decode_file
 from .._model.addresses import normalize_host
-from .._model.errors import DiscoveryError, OptionError, UnreachableError
+from .._model.errors import DiscoveryError, OptionError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
 from .._model.options import Option, StrategyOptions, port, seconds
+from .common.basename_patterns import EpmdAnswer, query_epmds
 from .local_epmd import nodes_of
 
 OPTIONS = StrategyOptions({"hosts_file": Option("path"), "epmd_port": port(4369), "timeout": seconds(5.0)})
-
-
-_MAX_CONCURRENT = 256
-
-EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
-"""The node names and distribution ports that one epmd lists, or the reason why the query failed."""
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -37,7 +31,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises DiscoveryError: the hosts file is missing, malformed or empty.
     """
     hosts = hosts_in(config["hosts_file"])
-    answers = asyncio.run(_query_hosts(hosts, config["epmd_port"], config["timeout"]))
+    answers = asyncio.run(query_epmds(hosts, config["epmd_port"], config["timeout"]))
     return discovery_of(dict(zip(hosts, answers)))
 
 
@@ -57,19 +51,6 @@ def discovery_of(answers: Mapping[str, EpmdAnswer]) -> Discovery:
     if all(isinstance(answer, str) for answer in answers.values()):
         return Discovery.failed(reasons)
     return Discovery.partial(nodes, reasons)
-
-
-async def _query_hosts(hosts: Sequence[str], epmd_port: int, timeout: float) -> list[EpmdAnswer]:
-    slots = asyncio.Semaphore(_MAX_CONCURRENT)
-
-    async def query(host: str) -> EpmdAnswer:
-        async with slots:
-            try:
-                return await epmd.names(host, epmd_port, timeout)
-            except UnreachableError as error:
-                return str(error)
-
-    return await asyncio.gather(*map(query, hosts))
 
 
 _MAX_BYTES = 1024 * 1024

@@ -9,14 +9,14 @@ from typing import Any, Mapping, Sequence
 
 from .._model.errors import OptionError
 from .._model.nodes import Discovery
-from .._model.options import Option, StrategyOptions, basename
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.nameservers import RESOLV_CONF, search_domains
 from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, query_records
 from .common.service_names import cluster_ip_of, not_headless_message, service_of
 from .dns import discovery_of
 
 OPTIONS = StrategyOptions(
-    {"service": Option(required=True), "node_basename": basename(), "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
+    {"service": Option(required=True), **BASENAME_OPTIONS, "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
     source=("service", "node_basename"),
     lacks_not_ready=True,
     has_ttl=True,

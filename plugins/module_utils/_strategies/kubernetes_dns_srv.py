@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Mapping
 
 from .._model.nodes import Discovery
-from .._model.options import Option, StrategyOptions, basename
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.resolver import RESOLVER_OPTIONS
 from .dns_srv import discover_targets
 
@@ -17,7 +17,7 @@ OPTIONS = StrategyOptions(
         "service": Option(required=True),
         "namespace": Option(required=True),
         "cluster_domain": Option(default="cluster.local"),
-        "node_basename": basename(),
+        **BASENAME_OPTIONS,
         **RESOLVER_OPTIONS,
     },
     source=("service", "namespace", "cluster_domain", "node_basename"),

@@ -22,13 +22,13 @@ from .._model.endpoints import port_of
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import build_node_name
 from .._model.nodes import NODE_STATES, NOT_READY, READY, TERMINATING, Discovery, Node
-from .._model.options import Option, StrategyOptions, basename, seconds
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
 
 OPTIONS = StrategyOptions(
     {
         "host": Option(default="http://rancher-metadata"),
         "include_not_ready": Option("bool", True),
-        "node_basename": basename(),
+        **BASENAME_OPTIONS,
         "timeout": seconds(5.0),
     },
     source=("host", "node_basename"),

@@ -12,10 +12,13 @@ from __future__ import annotations
 from typing import Any, Callable, Mapping, Protocol
 
 from .._model.errors import DiscoveryError
+from .._model.names import is_basename_pattern
 from .._model.nodes import Discovery
 from .._model.options import Source, StrategyOptions
-from . import dns, dns_srv, erlang_hosts, kubernetes_dns, kubernetes_dns_srv, local_epmd, rancher, static
+from . import command, dns, dns_srv, erlang_hosts, kubernetes_dns, kubernetes_dns_srv, local_epmd, rancher, static
+from .common.basename_patterns import discover_with_pattern
 from .gossip import strategy as gossip
+from .inventory import strategy as inventory
 from .kubernetes import strategy as kubernetes
 
 
@@ -38,6 +41,8 @@ _STRATEGIES: Mapping[str, Strategy] = {
     "erlang_hosts": erlang_hosts,
     "gossip": gossip,
     "rancher": rancher,
+    "inventory": inventory,
+    "command": command,
 }
 _WATCHES = {"kubernetes": kubernetes.watch}
 NAMES = tuple(_STRATEGIES)
@@ -57,8 +62,11 @@ def discover(source: Source, attempt: int = 0) -> Discovery:
     :raises MissingLibraryError: this Python lacks a library that the strategy needs.
     :raises OptionError: an option turns out to be wrong only when it is used.
     """
+    strategy = _STRATEGIES[source.strategy]
     try:
-        return _STRATEGIES[source.strategy].discover(source.config, attempt)
+        if is_basename_pattern(source.config.get("node_basename")):
+            return discover_with_pattern(source.config, lambda config: strategy.discover(config, attempt))
+        return strategy.discover(source.config, attempt)
     except DiscoveryError as error:
         return Discovery.failed([str(error)], source.authoritative)
 

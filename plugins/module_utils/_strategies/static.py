@@ -5,21 +5,16 @@
 
 from __future__ import annotations
 
-from typing import Any, Mapping, Optional
+from typing import Any, Mapping
 
-from .._model.addresses import normalize_address, normalize_host
-from .._model.endpoints import Endpoint, has_credentials, parse_endpoint, port_of, try_parse_endpoint
 from .._model.errors import OptionError
-from .._model.names import check_name, has_port
-from .._model.nodes import NODE_STATES, READY, Discovery, Node
+from .._model.nodes import Discovery, Node
 from .._model.options import Option, StrategyOptions
+from .common.node_entries import name_key, parse_node
 
 OPTIONS = StrategyOptions(
     {"nodes": Option("list", elements="raw", required=True, may_be_empty=True), "verbatim": Option("bool")}
 )
-
-_KEYS = ("name", "address", "port", "peer_port", "peer_address", "state", "attributes")
-_FORMAT_ADVICE = "write it as 10.0.0.1:2379, [fd00::1]:2379, https://kv1.example.net:2379 or app@10.0.0.1:4371"
 
 
 def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
@@ -34,8 +29,8 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     seen: dict[str, tuple[Node, str]] = {}
     for index, entry in enumerate(entries):
         option = f"config.nodes[{index}]"
-        node = _node(option, entry, bool(config.get("verbatim")))
-        first, place = seen.setdefault(_key(node.name), (node, option))
+        node = parse_node(option, entry, bool(config.get("verbatim")))
+        first, place = seen.setdefault(name_key(node.name), (node, option))
         if place != option:
             first_name = first.name
             again = (
@@ -44,103 +39,3 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
             port = "" if first.port == node.port else ", with another port: list each node once"
             raise OptionError(option, f"{node.name!r} {again} {place}{port}")
     return Discovery.complete([node for node, _place in seen.values()])
-
-
-def _node(option: str, entry: Any, verbatim: bool) -> Node:
-    if isinstance(entry, Mapping):
-        return _node_of_mapping(option, entry, verbatim)
-    return _node_of_name(option, entry, verbatim)
-
-
-def _node_of_name(option: str, text: Any, verbatim: bool) -> Node:
-    """Parse a node from its name. The port stays in a name without ``@``, to distinguish nodes on one host."""
-    if not isinstance(text, str):
-        check_name(option, text)
-    if has_credentials(text):
-        raise OptionError(option, "contains a user name or a password; move them to driver_config")
-    base, at, place = text.rpartition("@")
-    if "://" not in place and not place.startswith("[") and (verbatim or not has_port(place.partition("/")[0])):
-        return Node(check_name(option, text), place, port=(try_parse_endpoint(place) or Endpoint(place)).port)
-    try:
-        endpoint = parse_endpoint(place)
-    except ValueError as error:
-        raise OptionError(option, f"{error}: {_FORMAT_ADVICE}") from None
-    name = check_name(option, f"{base}@{endpoint.host}") if at else endpoint.authority
-    return Node(name, endpoint.host, port=endpoint.port, scheme=endpoint.scheme)
-
-
-def _node_of_mapping(option: str, entry: Mapping[str, Any], verbatim: bool) -> Node:
-    for key in entry:
-        if key not in _KEYS:
-            raise OptionError(f"{option}.{key}", f"is not a key of a node (its keys: {', '.join(_KEYS)})")
-    given = {key: value for key, value in entry.items() if value is not None}
-    if "name" not in given:
-        raise OptionError(f"{option}.name", "is required")
-    node = _node_of_name(f"{option}.name", given["name"], verbatim)
-    if "address" in given:
-        node = _with_address(f"{option}.address", node, given["address"], verbatim)
-    node = _with_port(f"{option}.port", node, _port(option, given, "port"))
-    state = given.get("state", READY)
-    if state not in NODE_STATES:
-        raise OptionError(f"{option}.state", f"{state!r} is not one of {', '.join(NODE_STATES)}")
-    attributes = given.get("attributes", {})
-    if not isinstance(attributes, Mapping):
-        raise OptionError(f"{option}.attributes", f"{attributes!r} is not a dictionary")
-    node = node._replace(peer_port=_port(option, given, "peer_port"), peer_address=_peer_address(option, given))
-    return node._replace(state=state, attributes=dict(attributes))
-
-
-def _peer_address(option: str, given: Mapping[str, Any]) -> Optional[str]:
-    """Return a node's peer addresses as one string. The driver parses them."""
-    if "peer_address" not in given:
-        return None
-    value = given["peer_address"]
-    texts = value if isinstance(value, (list, tuple)) else [value]
-    if not texts or not all(isinstance(text, str) and text.strip() and "@" not in text for text in texts):
-        raise OptionError(
-            f"{option}.peer_address", "is not a host, host:port or URL without a user, or a list of these"
-        )
-    return ",".join(texts)
-
-
-def _with_address(option: str, node: Node, address: Any, verbatim: bool) -> Node:
-    """Set a node's address. An address that is not a host, host:port or URL, such as a socket path, is kept as is."""
-    if not isinstance(address, str) or not address.strip():
-        raise OptionError(option, f"{address!r} is not an address")
-    endpoint = try_parse_endpoint(address)
-    if not endpoint and not verbatim and (has_port(address) or address.lower().startswith(("http://", "https://"))):
-        try:
-            parse_endpoint(address)
-        except ValueError as error:
-            raise OptionError(option, f"{error}: write a host, host:port, or a URL without a path") from None
-    host, port, scheme = endpoint or Endpoint(address)
-    # If the node also has an address, a name such as kv:1 may be only a label, not host:port.
-    is_label = node.port is not None and has_port(node.name.rpartition("@")[2]) and not node.scheme
-    node = node._replace(address=address if verbatim else host, scheme=scheme or node.scheme, port_is_hint=is_label)
-    return _with_port(option, node, port)
-
-
-def _with_port(option: str, node: Node, port: Optional[int]) -> Node:
-    if port and node.known_port not in (None, port):
-        raise OptionError(option, f"gives port {port} to {node.name!r}, which already has port {node.port}: keep one")
-    return node._replace(port=port, port_is_hint=False) if port else node
-
-
-def _port(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
-    if key in given and port_of(given[key]) is None:
-        raise OptionError(f"{option}.{key}", "is not a number from 1 to 65535")
-    return port_of(given.get(key))
-
-
-def _key(name: str) -> str:
-    """Return a key that is equal for all spellings of the host after an ``@``, of an IP address, or of ``host:port``.
-
-    Any other name is its own key, since the case of its letters may matter.
-    """
-    base, at, host = name.rpartition("@")
-    if at:
-        return f"{base}@{normalize_host(host)}"
-    endpoint = try_parse_endpoint(name)
-    return (
-        f"{normalize_address(endpoint.host)} {endpoint.port}" if endpoint and endpoint.port else normalize_address(name)
-    )

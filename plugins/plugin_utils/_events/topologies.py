@@ -18,6 +18,7 @@ from ansible.template import Templar
 from ...module_utils._config.topology import source_params
 from ...module_utils._model.options import Source
 from .._inventory.cluster_file import check_keys, check_name, check_one_file, check_top_level
+from .._inventory.controller_paths import with_controller_paths
 from .._inventory.raw_text import PLUGIN, is_cluster_file
 from .._inventory.source_options import PluginError, source_from
 
@@ -44,7 +45,7 @@ def sources_in(paths: Iterable[str]) -> list[Source]:
             try:
                 files.setdefault(name, []).append(path)
                 check_one_file(name, files[name])
-                sources[name] = source_of_topology(name, options, Templar(loader))
+                sources[name] = source_of_topology(name, options, Templar(loader), str(Path(path).parent))
             except (PluginError, AnsibleError) as error:
                 problems.append(f"{path}: {error}")
     if problems:
@@ -52,16 +53,18 @@ def sources_in(paths: Iterable[str]) -> list[Source]:
     return list(sources.values())
 
 
-def source_of_topology(name: Any, options: Any, templar: Templar | None = None) -> Source:
+def source_of_topology(name: Any, options: Any, templar: Templar | None = None, directory: str = ".") -> Source:
     """Validate one topology and return its source.
 
     :param templar: resolves the templates in ``strategy`` and ``config``. With None they are used as they are.
+    :param directory: where relative paths start.
     :raises PluginError: the name or an option is invalid.
     """
     check_name(name)
     check_keys(name, options)
     values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
-    return source_from(name, source_params({**options, **(templar.template(values) if templar else values)}))
+    params = source_params({**options, **(templar.template(values) if templar else values)})
+    return source_from(name, with_controller_paths(params, directory))
 
 
 def _files(paths: Iterable[str]) -> list[str]:

@@ -19,6 +19,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._module import Command, Request
 from ...module_utils._private_api import inventory_host
+from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from, request_of, short_secrets
 from .event_tail import EventTailer, show
@@ -48,9 +49,10 @@ class TopologyHost:
             and can_stand_in_for(str(self.resolve("ansible_python_interpreter")))
         )
 
-    def request(self, command: Command, added: Mapping[str, Any], check_mode: bool) -> Request:
+    def request(self, command: Command, added: Mapping[str, Any], check_mode: bool, directory: str) -> Request:
         """Build the request from the host's variables and the ``added`` arguments.
 
+        :param directory: where relative paths start if the topology is not from a cluster file.
         :raises ValueError: a variable is misspelt or invalid.
         """
         problem = self.variables.get("topology_problem") or check_variables(
@@ -68,6 +70,7 @@ class TopologyHost:
                 raise ValueError(f"{variable.removeprefix('topology_')}: {error}") from error
 
         arguments = {**arguments_from(self.name, self.variables, command.spec, resolve), **added}
+        arguments = with_controller_paths(arguments, self.resolve("topology_directory") or directory)
         request = request_of(arguments, command.spec, check_mode)
         for warning in short_secrets(command.spec, arguments):
             Display().warning(warning)
@@ -106,7 +109,7 @@ class Fleet:
             requests = {}
             for host, _options in hosts:
                 try:
-                    requests[host.name] = host.request(self._command, added, self._task.check_mode)
+                    requests[host.name] = host.request(self._command, added, self._task.check_mode, directory)
                 except _INVALID as error:
                     self._fail(host, error)
             if not requests:

@@ -24,6 +24,7 @@ from ansible.utils.display import Display
 from ...module_utils._config.topology import source_params
 from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, without_findings
+from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
 from .arguments import arguments_from, request_of, short_secrets
 from .event_tail import EventTailer, show
@@ -47,6 +48,9 @@ class ModuleAction(ActionBase):
         if problem:
             return {"failed": True, "msg": problem}
         arguments = self._arguments(variables)
+        if self._connection.transport == "local":
+            directory = self._templar.template(variables.get("topology_directory")) or self._loader.get_basedir()
+            arguments = with_controller_paths(arguments, directory)
         for warning in short_secrets(self.command.spec, arguments):
             Display().warning(warning)
         if is_interrupted():

@@ -13,6 +13,7 @@ import ipaddress
 from functools import partial
 from typing import Awaitable, Callable, Iterable, Mapping, Optional, Sequence, TypeVar
 
+from ..._io import process
 from ..._model.errors import UnreachableError
 from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable, View
@@ -20,7 +21,6 @@ from ..._model.options import Topology
 from ..._model.plan import Action
 from ..base import NOT_QUERIED, max_undesired_queries
 from ..common.atomic import atomic, run_concurrently
-from . import process
 from .commands import OBSERVER, Template, parse_template
 from .output import ListedNames, parser_for
 

@@ -11,7 +11,7 @@ import traceback
 from dataclasses import dataclass
 from typing import Any, Callable, Iterable, Mapping
 
-from ..._io.text import printable
+from ..._io.text import to_one_line
 from ..._model.errors import MissingLibraryError, OptionError, UnreachableError
 from ..._model.names import check_name
 
@@ -50,12 +50,6 @@ def parser_for(driver_config: Mapping[str, Any]) -> OutputParser:
         raise OptionError("driver_config.path", "is required by driver_config.format 'json'")
     searches = {option: _compile_expression(option, text) for option, text in paths.items() if text is not None}
     return lambda output: _read_json(output, searches)
-
-
-def to_one_line(output: bytes) -> str:
-    """Shorten a command's output to one printable line, for use in a message."""
-    lines = (line.strip() for line in output[:4096].decode(errors="replace").split("\n"))
-    return printable(" ".join(filter(None, lines))[:200])
 
 
 def _read_lines(output: bytes) -> ListedNames:

@@ -20,7 +20,7 @@ from ..._kubernetes.stream import Backoff
 from ..._kubernetes.watch import WatchErrorReporter, until_one_fails
 from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
-from ..._model.options import Option, StrategyOptions, basename, count, seconds
+from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, count, seconds
 from .merge import PageContent, merge, services_of
 from .parse import Naming, parse
 from .services import ApiReader, service_suggestion, unlisted_live_pods
@@ -64,7 +64,7 @@ OPTIONS = StrategyOptions(
         "mode": Option(default="ip", choices=("ip", "dns", "hostname")),
         "namespace": Option(),
         "namespaces": Option("list", elements="str"),
-        "node_basename": basename(),
+        **BASENAME_OPTIONS,
         "node_basename_label": Option(check=_check_label_key),
         "page_size": count(500),
         "port_name": Option(),

@@ -11,8 +11,8 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import (
     ListedNames,
     parser_for,
-    to_one_line,
 )
+from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import to_one_line
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
     MissingLibraryError,
     OptionError,

@@ -1,0 +1,111 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Strategy ``command``: a program prints a JSON list of nodes, in the form that the strategy ``static`` takes."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+from typing import Any, Mapping, NoReturn
+
+from .._io.process import MAX_OUTPUT_BYTES
+from .._model.errors import DiscoveryError, OptionError
+from .._model.nodes import Discovery
+from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
+from .common.listed_nodes import discovery_of
+from .common.programs import path_in, run_program, safe_line
+
+_LIST_EXAMPLE = "[./nodes.sh, --json]"
+
+
+def _check_argv(option: str, argv: Any) -> None:
+    """Check the argument list. Messages do not quote an argument, since it may be a secret."""
+    if not isinstance(argv, list):
+        raise OptionError(option, f"must be a list of arguments such as {_LIST_EXAMPLE}, because no shell is used")
+    for index, argument in enumerate(argv):
+        if not isinstance(argument, str):
+            raise OptionError(f"{option}[{index}]", "is not a string: quote it")
+        if "\0" in argument:
+            raise OptionError(f"{option}[{index}]", "cannot contain a NUL character")
+    if not argv[0].strip():
+        raise OptionError(f"{option}[0]", "is empty: set it to the name or the path of a program")
+
+
+OPTIONS = StrategyOptions(
+    {
+        # The type is raw because the entries of a list option are split at commas.
+        "argv": Option("raw", required=True, check=_check_argv),
+        "directory": Option("path"),
+        **BASENAME_OPTIONS,
+        "timeout": seconds(30.0),
+        "verbatim": Option("bool"),
+    },
+    source=("argv", "node_basename"),
+    lists_full_names=lambda config: True,
+)
+
+
+def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
+    """Run the command and parse its output.
+
+    :raises DiscoveryError: the command is missing, fails, times out, or does not print a JSON list.
+    """
+    program, *arguments = config["argv"]
+    path = _find_program(config, program)
+    label = f"the command {os.path.basename(path)}"
+    done = run_program(label, [path, *arguments], config["timeout"], config["directory"], MAX_OUTPUT_BYTES)
+    message = safe_line(done.stderr.decode(errors="replace"))
+    if done.failure:
+        raise DiscoveryError(f"{label} {done.failure}" + (f": {message}" if message else ""))
+    entries = _parse(label, done.stdout)
+    # A script that ignores the failure of one of its steps exits with 0, and only that step's message shows it.
+    doubt = f"{label} wrote to standard error, so its list may be incomplete: {message}. Fix or silence the message"
+    labelled = ((f"entry {number} of the output", entry) for number, entry in enumerate(entries, 1))
+    return discovery_of(labelled, config, [doubt] if done.stderr.strip() else [])
+
+
+def _find_program(config: Mapping[str, Any], program: str) -> str:
+    """Return the absolute path of the program. As in a shell, a name without a slash is searched on PATH only."""
+    local = path_in(config, program)
+    found = shutil.which(local if "/" in program else program)
+    if found:
+        return os.path.abspath(found)
+    if any(map(str.isspace, program)) and not os.path.exists(local):
+        problem = f"is not a program. Write each argument as a separate entry, as in {_LIST_EXAMPLE}"
+    elif "/" not in program:
+        problem = f"{program} is not on PATH. Give its path" + (f", ./{program}" if os.path.isfile(local) else "")
+    elif os.path.isfile(local):
+        problem = f"{local} is not executable. Run: chmod +x {local}"
+    else:
+        problem = f"the file {local} does not exist"
+    raise DiscoveryError(f"config.argv[0]: {problem}")
+
+
+def _parse(label: str, output: bytes) -> list[Any]:
+    """Parse the output. Messages do not quote it, since the wrong command may have printed a secret."""
+    if not output.strip():
+        raise DiscoveryError(f"{label} printed nothing. It must print a JSON list, which is [] if there are no nodes")
+    try:
+        entries = json.loads(output, object_pairs_hook=_without_repeated_keys, parse_constant=_reject_constant)
+    except json.JSONDecodeError as error:
+        raise DiscoveryError(f"{label} printed invalid or incomplete JSON: {error}") from None
+    except UnicodeDecodeError:
+        raise DiscoveryError(f"{label} printed text that is not UTF-8") from None
+    except (ValueError, RecursionError) as error:
+        raise DiscoveryError(f"{label} printed invalid JSON: {error}") from None
+    if not isinstance(entries, list):
+        raise DiscoveryError(f'{label} printed JSON that is not a list such as ["app@10.0.0.1", "app@10.0.0.2"]')
+    return entries
+
+
+def _without_repeated_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    found = dict(pairs)
+    if len(found) < len(pairs):
+        raise ValueError("an object has the same key twice")
+    return found
+
+
+def _reject_constant(constant: str) -> NoReturn:
+    raise ValueError(f"{constant} is not a JSON value")

@@ -1,0 +1,97 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the node names that match a ``node_basename`` pattern such as ``shop-*``, through the epmd of each host."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from fnmatch import fnmatchcase
+from typing import Any, Callable, Mapping, Sequence, Tuple, Union
+
+from ..._erldist import epmd
+from ..._model.errors import UnreachableError
+from ..._model.names import is_basename
+from ..._model.nodes import PARTIAL, Discovery, Node
+
+_PLACEHOLDER = "basename-from-epmd"
+"""The basename that a strategy gives its nodes until the real ones are known."""
+_MAX_CONCURRENT = 256
+_MAX_TIMEOUT = 5.0
+
+EpmdAnswer = Union[Sequence[Tuple[str, int]], str]
+"""The node names and distribution ports that one epmd lists, or the reason why the query failed."""
+
+
+def discover_with_pattern(config: Mapping[str, Any], discover: Callable[[Mapping[str, Any]], Discovery]) -> Discovery:
+    """Discover the addresses with a strategy, and return a node for each matching name at each address.
+
+    An address without a matching name makes the discovery partial: a member may still run there under an unknown name.
+    """
+    pattern = config["node_basename"]
+    found = discover({**config, "node_basename": _PLACEHOLDER})
+    unlisted = [Node(name) for name in sorted(found.still_running)]
+    hosts = list(dict.fromkeys(_host_of(node) for node in (*found.nodes, *unlisted) if _is_unnamed(node)))
+    timeout = min(config["timeout"], _MAX_TIMEOUT)
+    answers = dict(zip(hosts, asyncio.run(query_epmds(hosts, config["epmd_port"], timeout))))
+    nodes, problems = _with_names(found.nodes, pattern, answers)
+    still_running, more_problems = _with_names(unlisted, pattern, answers)
+    reasons = [*(reason.replace(_PLACEHOLDER, pattern) for reason in found.reasons), *problems, *more_problems]
+    return replace(
+        found,
+        nodes=Discovery.complete(nodes).nodes,
+        status=PARTIAL if problems or more_problems else found.status,
+        reasons=tuple(reasons),
+        still_running=frozenset(node.name for node in still_running),
+        notes=tuple(note.replace(_PLACEHOLDER, pattern) for note in found.notes),
+    )
+
+
+async def query_epmds(hosts: Sequence[str], epmd_port: int, timeout: float) -> list[EpmdAnswer]:
+    """Query the epmd of each host concurrently. The timeout applies to each host."""
+    slots = asyncio.Semaphore(_MAX_CONCURRENT)
+
+    async def query(host: str) -> EpmdAnswer:
+        async with slots:
+            try:
+                return await epmd.names(host, epmd_port, timeout)
+            except UnreachableError as error:
+                return str(error)
+
+    return await asyncio.gather(*map(query, hosts))
+
+
+def _with_names(nodes: Sequence[Node], pattern: str, answers: Mapping[str, EpmdAnswer]) -> tuple[list[Node], list[str]]:
+    """Return the nodes under their real names, and a reason for each node whose name is unknown."""
+    named: list[Node] = []
+    problems: list[str] = []
+    for node in nodes:
+        if not _is_unnamed(node):
+            named.append(node)
+            continue
+        host, answer = node.name.partition("@")[2], answers[_host_of(node)]
+        if isinstance(answer, str):
+            problems.append(f"the name of {pattern}@{host} is unknown: {answer}. Check the host and config.epmd_port")
+            continue
+        matching = [
+            base
+            for base, port in sorted(answer)
+            if fnmatchcase(base, pattern) and is_basename(base) and node.known_port in (None, port)
+        ]
+        if not matching:
+            on_port = f" on port {node.known_port}" if node.known_port else ""
+            problems.append(
+                f"no node matches {pattern}@{host}{on_port} ({epmd.describe_names(answer)}). Start the node, or "
+                "correct config.node_basename"
+            )
+        named += [node._replace(name=f"{base}@{host}") for base in matching]
+    return named, problems
+
+
+def _is_unnamed(node: Node) -> bool:
+    return node.name.startswith(f"{_PLACEHOLDER}@")
+
+
+def _host_of(node: Node) -> str:
+    return node.address or node.name.partition("@")[2]

@@ -1,0 +1,76 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Turns entries in the form of the strategy ``static``, as a program lists them, into a discovery.
+
+Unlike a mistake in a static list, an invalid entry is not an option error, because the next poll may be right. It makes
+the discovery partial, since it may stand for a running member.
+"""
+
+from __future__ import annotations
+
+from typing import Any, Iterable, Mapping, Optional, Sequence
+
+from ..._model.addresses import canonical, ip_of, why_unusable
+from ..._model.errors import OptionError
+from ..._model.names import check_node_name, why_not_a_host
+from ..._model.nodes import Discovery, Node
+from .node_entries import name_key, parse_node
+from .programs import safe_line
+
+_MAX_REASONS = 10
+
+
+def discovery_of(entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], doubts: Sequence[str]) -> Discovery:
+    """Parse the entries.
+
+    :param entries: pairs of an entry's label in messages, and the entry.
+    :param doubts: the reasons that already make the discovery partial.
+    """
+    reasons = list(doubts)
+    seen: dict[str, tuple[Node, str]] = {}
+    for label, entry in entries:
+        try:
+            node = _node(label, entry, config["node_basename"], bool(config["verbatim"]))
+        except OptionError as error:
+            reasons.append(f"{label} is skipped: {safe_line(str(error).replace(label, '', 1).lstrip('.: '))}")
+            continue
+        first, first_label = seen.setdefault(name_key(node.name), (node, label))
+        if first is not node:
+            reasons.append(f"{first_label} and {label} are both the node {node.name}. List each node once")
+    nodes = [node for node, _label in seen.values()]
+    if not config["verbatim"] and any("@" in node.name for node in nodes):
+        # A bare address among Erlang node names would make the member at that address look unlisted.
+        reasons += [
+            f"{label} is skipped: {node.name!r} has no '@', unlike the other names. Set config.node_basename"
+            for node, label in seen.values()
+            if "@" not in node.name
+        ]
+        nodes = [node for node in nodes if "@" in node.name]
+    if len(reasons) > _MAX_REASONS:
+        reasons[_MAX_REASONS:] = [f"and {len(reasons) - _MAX_REASONS} more problems"]
+    return Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
+
+
+def _node(label: str, entry: Any, basename: Optional[str], verbatim: bool) -> Node:
+    """Parse one entry, and prefix a name that has no ``@`` with the basename.
+
+    :raises OptionError: the entry is invalid.
+    """
+    node = parse_node(label, entry, verbatim)
+    if basename and "@" not in node.name:
+        host = node.name if verbatim else parse_node(label, node.name, verbatim).address
+        node = node._replace(name=check_node_name(label, f"{basename}@{host}"))
+    address = node.address or ""
+    if not verbatim and (problem := _why_not_an_address(address)):
+        raise OptionError(label, f"its address {problem}")
+    return node
+
+
+def _why_not_an_address(address: str) -> Optional[str]:
+    if any(character.isspace() or character in "/@{" for character in address):
+        return "is not a host, host:port or URL"
+    if canonical(address):
+        return f"{address} is not a unicast address that can be reached" if why_unusable(ip_of(address)) else None
+    problem = why_not_a_host(address)
+    return f"{address!r} {problem}" if problem else None

@@ -1,0 +1,66 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the program that lists the nodes, for the strategies ``command`` and ``inventory``."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+from typing import Any, Mapping, Optional, Sequence
+
+from ..._io import process
+from ..._io.text import masked, one_line
+from ..._model.errors import DiscoveryError, UnreachableError
+
+NESTED_VARIABLE = "SELFHEAL_CLUSTER_IN_DISCOVERY"
+"""Set in the program's environment, so that a cluster file that the program reads does not start the program again."""
+NESTED_PROBLEM = (
+    "a cluster file cannot be a source of nodes, because reading it would start the discovery again. Remove it from "
+    "config.sources, or move it out of the directory that is listed there"
+)
+_SECRET_VARIABLE = re.compile(r"secret|token|passw|cookie|_key$", re.IGNORECASE)
+
+
+def run_program(
+    label: str,
+    argv: Sequence[str],
+    timeout: float,
+    directory: Optional[str],
+    max_output: int,
+    environment: Optional[Mapping[str, str]] = None,
+) -> process.Finished:
+    """Run a program until it exits, with any exit code.
+
+    :param label: the program's name in messages.
+    :param environment: variables to add to the environment of this process.
+    :raises DiscoveryError: the program could not start, timed out or printed more than ``max_output`` bytes.
+    """
+    if os.environ.get(NESTED_VARIABLE):
+        raise DiscoveryError(f"{label} was not started, because this discovery was itself started by a discovery")
+    if directory and not os.path.isdir(directory):
+        raise DiscoveryError(f"{label} cannot run in {directory}, which is not a directory")
+    variables = {**os.environ, **(environment or {}), NESTED_VARIABLE: "1"}
+    try:
+        return asyncio.run(process.run_to_exit(label, argv, timeout, directory, variables, max_output))
+    except process.TimedOut as error:
+        raise DiscoveryError(f"{error}. Check the source, or raise config.timeout") from None
+    except UnreachableError as error:
+        raise DiscoveryError(str(error)) from None
+
+
+def path_in(config: Mapping[str, Any], path: str) -> str:
+    """Return the absolute form of a path that may be relative to ``config.directory``."""
+    return os.path.abspath(os.path.join(config["directory"] or "", os.path.expanduser(path)))
+
+
+def safe_line(text: str) -> str:
+    """Return a program's message as one short line, without credentials or the secrets of the environment."""
+    secrets = [value for name, value in os.environ.items() if _SECRET_VARIABLE.search(name)]
+    # A long path looks like a key to ``masked``, but users need to see which file is meant.
+    words = [word for word in re.findall(r"/[\w./-]*\w", text[:4096]) if os.path.exists(word)]
+    for index, word in enumerate(words):
+        text = text.replace(word, f"\0{index}\0", 1) if not any(one and one in word for one in secrets) else text
+    text = masked(text[:4096], secrets)
+    return one_line(re.sub(r"\0(\d+)\0", lambda found: "".join(words[int(found[1]) :][:1]), text))

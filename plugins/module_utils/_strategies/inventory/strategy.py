@@ -1,0 +1,155 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Strategy ``inventory``: each host that a pattern selects in Ansible inventory sources is a node."""
+
+from __future__ import annotations
+
+import re
+from typing import Any, Mapping, Optional
+
+from ..._model.addresses import normalize_address
+from ..._model.endpoints import parse_endpoint, port_of
+from ..._model.errors import OptionError
+from ..._model.nodes import NODE_STATES, NOT_READY, Discovery
+from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
+from ..common.listed_nodes import discovery_of
+from .listing import list_hosts
+
+_DEFAULT_ADDRESS = "ansible_host"
+_HOST_NAME = "inventory_hostname"
+_TEMPLATE = re.compile(r"\{[{%#]")
+_VARIABLE_OPTIONS = ("name_variable", "address_variable", "port_variable", "state_variable")
+
+
+def _check_pattern(option: str, pattern: str) -> None:
+    # Ansible would select all hosts for a pattern without a name, and read a file for one that starts with @.
+    if not pattern.strip(",:!& \t\n") or re.search(r"(?:^|[,:\s])@", pattern):
+        raise OptionError(option, f"{pattern!r} is not a host pattern such as 'chat' or 'chat:&prod'")
+
+
+def _check_variable(option: str, name: str) -> None:
+    if _TEMPLATE.search(name) or name != name.strip():
+        raise OptionError(option, "must be the name of a host variable, such as private_ip_address or tags.Name")
+
+
+OPTIONS = StrategyOptions(
+    {
+        "sources": Option("list", elements="str", required=True),
+        "hosts": Option(default="all", check=_check_pattern),
+        **{option: Option(check=_check_variable) for option in _VARIABLE_OPTIONS},
+        **BASENAME_OPTIONS,
+        "ansible_directory": Option("path"),
+        "directory": Option("path"),
+        "timeout": seconds(60.0),
+        "vault_ids": Option("list", elements="str", may_be_empty=True),
+        "verbatim": Option("bool"),
+    },
+    source=("sources", "hosts", "name_variable", "address_variable", "node_basename"),
+    lists_full_names=lambda config: bool(config["name_variable"]),
+)
+
+
+def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
+    """Read the sources with ``ansible-inventory``.
+
+    :raises DiscoveryError: see :func:`list_hosts`.
+    """
+    hosts, doubts = list_hosts(config)
+    return discovery_of_hosts(hosts, config, doubts)
+
+
+def discovery_of_hosts(
+    hosts: Mapping[str, Mapping[str, Any]], config: Mapping[str, Any], doubts: list[str]
+) -> Discovery:
+    """Turn hosts into nodes. A host that cannot become a node makes the discovery partial."""
+    any_has_address = any(_DEFAULT_ADDRESS in variables for variables in hosts.values())
+    entries, reasons = [], list(doubts)
+    for name, variables in hosts.items():
+        label, host = f"host {name[:100]!r}", _Host(name, variables)
+        try:
+            entry = host.entry(config, any_has_address)
+        except ValueError as error:
+            reasons.append(f"{label} is skipped: {error}")
+            continue
+        try:
+            entry["state"] = host.state(config["state_variable"])
+        except ValueError as error:
+            reasons.append(f"{label} counts as {NOT_READY}: {error}")
+            entry["state"] = NOT_READY
+        entries.append((label, entry))
+    return discovery_of(entries, config, reasons)
+
+
+class _Host:
+    """One inventory host. Only the variables that are read become attributes, since the others may be secrets."""
+
+    def __init__(self, name: str, variables: Mapping[str, Any]) -> None:
+        self._name = name
+        self._variables = {**variables, _HOST_NAME: name}
+        self._attributes: dict[str, Any] = {_HOST_NAME: name}
+
+    def entry(self, config: Mapping[str, Any], any_has_address: bool) -> dict[str, Any]:
+        """Return the host in the form that the strategy ``static`` takes, without its state.
+
+        :param any_has_address: whether any selected host has ``ansible_host``.
+        :raises ValueError: a chosen variable is missing or invalid.
+        """
+        variable = config["address_variable"] or self._default_address_variable(any_has_address)
+        address = self._text(variable)
+        port = self._port(config["port_variable"])
+        name = self._text(config["name_variable"]) if config["name_variable"] else None
+        if config["verbatim"]:
+            return {"name": name or address, "address": address, "port": port, "attributes": self._attributes}
+        try:
+            endpoint = parse_endpoint(address)
+        except ValueError as error:
+            raise ValueError(f"{variable} {error}") from None
+        endpoint = endpoint._replace(host=normalize_address(endpoint.host), port=endpoint.port or port)
+        address = f"{endpoint.scheme}://{endpoint.authority}" if endpoint.scheme else endpoint.authority
+        return {"name": name or endpoint.authority, "address": address, "port": port, "attributes": self._attributes}
+
+    def state(self, variable: Optional[str]) -> Optional[str]:
+        """Return the node's state, or None if no variable is chosen.
+
+        :raises ValueError: the variable is missing, or its value is not a state.
+        """
+        state = self._text(variable) if variable else None
+        if state is not None and state not in NODE_STATES:
+            raise ValueError(f"{variable} is not one of {', '.join(NODE_STATES)}. Map its values with compose")
+        return state
+
+    def _default_address_variable(self, any_has_address: bool) -> str:
+        if _DEFAULT_ADDRESS in self._variables:
+            return _DEFAULT_ADDRESS
+        # Ansible ignores an error in ``compose``, which leaves a host such as i-0abc without its address.
+        if any_has_address and not re.search(r"[.:]|^localhost$", self._name):
+            raise ValueError(f"it has no {_DEFAULT_ADDRESS}, unlike other hosts, and its name has no domain. Set it")
+        return _HOST_NAME
+
+    def _port(self, variable: Optional[str]) -> Optional[int]:
+        port = port_of(self._text(variable)) if variable else None
+        if variable and port is None:
+            raise ValueError(f"{variable} is not a port from 1 to 65535")
+        return port
+
+    def _text(self, variable: str) -> str:
+        """Return a variable as text, and record it as an attribute. Dots in its name select keys of a dictionary."""
+        value: Any = self._variables
+        for key in [variable] if variable in self._variables else variable.split("."):
+            value = value.get(key) if isinstance(value, Mapping) else None
+        if isinstance(value, Mapping) and "__ansible_vault" in value:
+            raise ValueError(f"{variable} is an inline Vault value, which stays encrypted. Encrypt its file instead")
+        if isinstance(value, Mapping):
+            value = value.get("__ansible_unsafe", value)
+        if value is None or value == "":
+            raise ValueError(f"it has no value for {variable}")
+        if isinstance(value, bool) or not isinstance(value, (str, int)):
+            raise ValueError(f"{variable} is not a string or a whole number")
+        if _TEMPLATE.search(str(value)):
+            raise ValueError(
+                f"{variable} is a template, which ansible-inventory does not resolve. Choose the variable that has the "
+                "value, or compute it with the inventory plugin ansible.builtin.constructed"
+            )
+        self._attributes[variable] = value
+        return str(value)

@@ -1,0 +1,50 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Fills in the options of the strategies ``inventory`` and ``command`` whose defaults only the controller knows."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from typing import Any
+
+from ansible import context
+from ansible.module_utils.common.validation import check_type_dict
+
+from ...module_utils._strategies import registry as strategies
+
+
+def with_controller_paths(params: Mapping[str, Any], directory: str) -> dict[str, Any]:
+    """Return the options of a topology with defaults for ``directory``, ``ansible_directory`` and ``vault_ids``.
+
+    A module runs in the directory of the playbook, where ``ansible-inventory`` would find neither the ``ansible.cfg``
+    of this Ansible command nor the files that it names by relative paths.
+
+    :param params: ``strategy`` and ``config`` with their templates resolved. Invalid values are left for validation.
+    :param directory: where the topology's relative paths start, such as the directory of its cluster file.
+    """
+    strategy = params.get("strategy")
+    names = strategies.options_of(strategy).names if strategy in strategies.NAMES else frozenset()
+    if "directory" not in names:
+        return dict(params)
+    try:
+        config = dict(check_type_dict(params.get("config")))
+    except TypeError:
+        return dict(params)
+    base = os.path.abspath(directory)
+    for option, default in (("directory", base), ("ansible_directory", os.getcwd())):
+        given = config.get(option)
+        if option in names and given is None:
+            config[option] = default
+        elif option in names and given and isinstance(given, str):
+            config[option] = os.path.join(base, os.path.expanduser(os.path.expandvars(given)))
+    if "vault_ids" in names and config.get("vault_ids") is None:
+        config["vault_ids"] = _vault_ids()
+    return {**params, "config": config}
+
+
+def _vault_ids() -> list[str]:
+    """Return the Vault password files and scripts on Ansible's command line. A prompt cannot be repeated."""
+    given = [*(context.CLIARGS.get("vault_ids") or ()), *(context.CLIARGS.get("vault_password_files") or ())]
+    return [str(one) for one in given if str(one).rpartition("@")[2] not in ("prompt", "prompt_ask_vault_pass")]

@@ -1,0 +1,88 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests ``node_basename`` patterns with recorded epmd answers."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist import epmd
+from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import EpmdUnreachable
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.basename_patterns import (
+    discover_with_pattern,
+)
+
+CONFIG = {"node_basename": "shop-*", "epmd_port": 4369, "timeout": 5.0}
+REGISTERED = {
+    "old": [("shop-01AAAA", 1), ("rpc-7-shop-01AAAA", 2)],
+    "both": [("shop-01AAAA", 1), ("shop-01BBBB", 2)],
+    "other": [("web", 1), ("Shop-1", 2)],
+    "empty": [],
+}
+
+
+@pytest.fixture(autouse=True)
+def recorded_epmd(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def names(host: str, _port: int, _timeout: float) -> Any:
+        if host not in REGISTERED:
+            raise EpmdUnreachable("connection refused")
+        return REGISTERED[host]
+
+    monkeypatch.setattr(epmd, "names", names)
+
+
+def discovered(*hosts: str, still_running: tuple[str, ...] = (), port: int | None = None) -> Discovery:
+    def strategy(config: Any) -> Discovery:
+        found = Discovery.complete([Node(f"{config['node_basename']}@{host}", host, port=port) for host in hosts])
+        return replace(found, still_running=frozenset(f"{config['node_basename']}@{host}" for host in still_running))
+
+    return discover_with_pattern(CONFIG, strategy)
+
+
+def test_each_matching_name_is_a_node() -> None:
+    found = discovered("old", "both")
+    assert (found.status, found.names) == ("complete", {"shop-01AAAA@old", "shop-01AAAA@both", "shop-01BBBB@both"})
+
+
+def test_port_from_the_source_selects_the_name() -> None:
+    assert discovered("both", port=2).names == {"shop-01BBBB@both"}
+
+
+@pytest.mark.parametrize(
+    ("host", "fact"), [("other", "epmd lists Shop-1, web"), ("empty", "epmd lists no nodes"), ("down", "refused")]
+)
+def test_address_without_a_matching_name_makes_the_discovery_partial(host: str, fact: str) -> None:
+    found = discovered("old", host)
+    assert (found.status, found.names) == ("partial", {"shop-01AAAA@old"})
+    assert f"shop-*@{host}" in found.reasons[0]
+    assert fact in found.reasons[0]
+
+
+def test_nodes_that_only_the_cross_check_finds_get_their_names_too() -> None:
+    assert discovered("both", still_running=("old",)).still_running == {"shop-01AAAA@old"}
+    assert discovered("both", still_running=("down",)).status == "partial"
+
+
+def test_failed_discovery_stays_failed() -> None:
+    failed = Discovery.failed(["no answer"])
+    assert discover_with_pattern(CONFIG, lambda _config: failed) == failed
+
+
+def test_pattern_sets_the_scope_and_uses_the_epmd_port_of_the_driver() -> None:
+    config = {"query": "shop.internal", "node_basename": "shop-*"}
+    topology = topology_of({"strategy": "dns", "config": config, "driver_config": {"epmd_port": 4370}})
+    assert topology.source.config["epmd_port"] == 4370
+    assert topology.policy.in_scope("shop-01AAAA@10.0.0.1")
+    assert not topology.policy.in_scope("web@10.0.0.1")
+
+
+def test_pattern_is_refused_with_port_forwarding() -> None:
+    config = {"service_name": "shop", "node_basename": "shop-*"}
+    with pytest.raises(OptionError, match=r"^config\.node_basename.*port_forward"):
+        topology_of({"strategy": "kubernetes", "config": config, "driver_config": {"transport": "port_forward"}})

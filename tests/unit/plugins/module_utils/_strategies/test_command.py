@@ -1,0 +1,125 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests the strategy ``command`` with small shell scripts."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
+
+SECRET = "hunter2-hunter2"
+
+
+def discovered(*argv: str, **config: Any) -> Discovery:
+    return discover(source_of({"strategy": "command", "config": {"argv": list(argv), **config}}))
+
+
+def test_output_is_read_like_a_static_list() -> None:
+    output = '["app@10.0.0.1:4371", {"name": "app@b", "address": "10.0.0.2", "state": "not_ready"}]'
+    found = discovered("echo", output)
+    assert found.status == "complete"
+    assert [(node.name, node.address, node.port, node.state) for node in found.nodes] == [
+        ("app@10.0.0.1", "10.0.0.1", 4371, "ready"),
+        ("app@b", "10.0.0.2", None, "not_ready"),
+    ]
+
+
+def test_empty_list_is_complete() -> None:
+    assert discovered("echo", "[]") == Discovery.complete([])
+
+
+def test_basename_is_added_only_to_names_without_one() -> None:
+    found = discovered("echo", '["10.0.0.1:4371", "[fd00::2]:4371", "web@10.0.0.3"]', node_basename="app")
+    assert (found.status, found.names) == ("complete", {"app@10.0.0.1", "app@fd00::2", "web@10.0.0.3"})
+
+
+def test_arguments_reach_the_program_unchanged() -> None:
+    text = "a, b; $HOME {node} `id`"
+    (node,) = discovered("printf", '[{"name": "a", "attributes": {"text": "%s"}}]', text).nodes
+    assert node.attributes == {"text": text}
+
+
+def test_relative_paths_start_in_the_directory(tmp_path: Path) -> None:
+    (tmp_path / "nodes.json").write_text('["a"]')
+    script = tmp_path / "nodes.sh"
+    script.write_text("#!/bin/sh\ncat nodes.json\n")
+    assert "chmod +x" in discovered("./nodes.sh", directory=str(tmp_path)).reasons[0]
+    script.chmod(0o755)
+    assert discovered("./nodes.sh", directory=str(tmp_path)).names == {"a"}
+    assert "./nodes.sh" in discovered("nodes.sh", directory=str(tmp_path)).reasons[0]
+
+
+@pytest.mark.parametrize(
+    ("code", "fact"),
+    [
+        ("""echo '["a"]'; echo denied >&2; exit 3""", "exit code 3: denied"),
+        ("""echo '["a"]'; kill -9 $$""", "SIGKILL"),
+        ("true", "printed nothing"),
+        ("""echo '["a", "b'""", "incomplete JSON"),
+        ("""echo '["a"] ["b"]'""", "Extra data"),
+        ("echo null", "not a list"),
+        ("""echo '{"nodes": []}'""", "not a list"),
+        ("""echo '[{"name": "a", "name": "b"}]'""", "same key twice"),
+        ("echo '[NaN]'", "NaN"),
+        (r"""printf '["\377"]'""", "UTF-8"),
+        ("yes", "more than 4 MB"),
+    ],
+)
+def test_broken_command_fails_the_discovery(code: str, fact: str) -> None:
+    found = discovered("sh", "-c", code)
+    assert (found.status, found.nodes) == ("failed", ())
+    assert fact in found.reasons[0]
+
+
+def test_timeout_fails_the_discovery_even_after_a_complete_list() -> None:
+    found = discovered("sh", "-c", "echo '[]'; sleep 60", timeout="200ms")
+    assert found.status == "failed"
+    assert "config.timeout" in found.reasons[0]
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [
+        *("null", "7", '""', "{}", '"app@"', '"app@10.0.0.300"', '"app@0.0.0.0"', '"10.0.0.2"', '"app@10.0.0.1"'),
+        '{"name": "app@10.0.0.2", "state": "running"}',
+        '{"name": "app@10.0.0.2", "adress": "10.0.0.2"}',
+        '{"name": "app@b", "address": "10.0.0.2/24"}',
+    ],
+)
+def test_invalid_entry_makes_the_discovery_partial(entry: str) -> None:
+    found = discovered("echo", f'["app@10.0.0.1", {entry}]')
+    assert (found.status, found.names) == ("partial", {"app@10.0.0.1"})
+    assert "entry 2" in found.reasons[0]
+
+
+def test_text_on_standard_error_makes_the_discovery_partial() -> None:
+    found = discovered("sh", "-c", """echo 'zone b timed out' >&2; echo '["a"]'""")
+    assert (found.status, found.names) == ("partial", {"a"})
+    assert "zone b timed out" in found.reasons[0]
+
+
+@pytest.mark.parametrize("code", ["echo $CMDB_TOKEN", "echo $CMDB_TOKEN; exit 1", "echo no $CMDB_TOKEN >&2; exit 1"])
+def test_messages_do_not_show_secrets(code: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("CMDB_TOKEN", SECRET)
+    found = discovered("sh", "-c", code, SECRET)
+    assert found.status == "failed"
+    assert SECRET not in found.reasons[0]
+
+
+@pytest.mark.parametrize("argv", ["cat nodes.json", [], [""], ["sleep", 1], ["cat", "a\0"], {"cat": "a"}])
+def test_invalid_argv_is_an_option_error(argv: Any) -> None:
+    with pytest.raises(OptionError, match=r"^config\.argv"):
+        source_of({"strategy": "command", "config": {"argv": argv}})
+
+
+def test_names_are_verbatim_only_for_a_driver_with_its_own_commands() -> None:
+    params = {"strategy": "command", "config": {"argv": ["echo", '["system@10.0.0.1:2552"]']}}
+    assert discover(topology_of({**params, "driver": "exec"}).source).names == {"system@10.0.0.1:2552"}
+    assert discover(topology_of(params).source).names == {"system@10.0.0.1"}

@@ -1,0 +1,110 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests how the strategy ``inventory`` turns hosts into nodes. tests/system runs ``ansible-inventory`` itself."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.inventory.strategy import discovery_of_hosts
+
+GOOD = {"ansible_host": "10.0.0.1", "ip": "10.0.0.1", "dist": 4371, "state": "ready", "node": "chat@one"}
+
+
+def discovered(hosts: dict[str, dict[str, Any]], /, **config: Any) -> Discovery:
+    source = source_of({"strategy": "inventory", "config": {"sources": ["hosts.yml"], **config}})
+    return discovery_of_hosts(hosts, source.config, [])
+
+
+def test_address_is_ansible_host_or_else_the_host_name() -> None:
+    hosts = {"one": {"ansible_host": {"__ansible_unsafe": "FD00:0::1"}}, "two.example.net": {}, "10.0.0.3": {}}
+    found = discovered(hosts, node_basename="chat")
+    assert (found.status, found.names) == ("complete", {"chat@fd00::1", "chat@two.example.net", "chat@10.0.0.3"})
+    assert discovered({"one": {}, "two": {}}, node_basename="chat").names == {"chat@one", "chat@two"}
+
+
+def test_only_the_chosen_variables_become_attributes() -> None:
+    variables = {"net": {"ip": "10.0.0.1", "key": "secret"}, "dist": "4371", "state": "terminating", "password": "x"}
+    options = {"address_variable": "net.ip", "port_variable": "dist", "state_variable": "state"}
+    (node,) = discovered({"one": variables}, name_variable="inventory_hostname", node_basename="chat", **options).nodes
+    assert (node.name, node.address, node.port, node.state) == ("chat@one", "10.0.0.1", 4371, "terminating")
+    assert node.attributes == {
+        "inventory_hostname": "one",
+        "net.ip": "10.0.0.1",
+        "dist": "4371",
+        "state": "terminating",
+    }
+
+
+def test_port_distinguishes_nodes_without_a_basename_on_one_address() -> None:
+    hosts = {f"kv{port}": {"ansible_host": "10.0.0.1", "client": port} for port in (2379, 2479)}
+    found = discovered(hosts, port_variable="client")
+    assert (found.status, found.names) == ("complete", {"10.0.0.1:2379", "10.0.0.1:2479"})
+
+
+def test_address_may_be_a_url() -> None:
+    (node,) = discovered({"kv": {"url": "https://kv1.example.net:2379"}}, address_variable="url").nodes
+    assert (node.address, node.port, node.scheme) == ("kv1.example.net", 2379, "https")
+
+
+@pytest.mark.parametrize(
+    ("variables", "config", "fact"),
+    [
+        ({}, {}, "no ansible_host"),
+        ({"ansible_host": "10.0.0.2"}, {"address_variable": "ip"}, "no value for ip"),
+        ({"ansible_host": None}, {}, "no value"),
+        ({"ansible_host": ""}, {}, "no value"),
+        ({"ansible_host": ["10.0.0.2"]}, {}, "not a string"),
+        ({"ansible_host": "{{ ip }}"}, {}, "template"),
+        ({"ansible_host": {"__ansible_vault": "$ANSIBLE_VAULT;1.1"}}, {}, "Vault"),
+        ({"ansible_host": "10.0.0.2 "}, {}, "ansible_host"),
+        ({"ansible_host": "10.0.0"}, {}, "valid"),
+        ({"ansible_host": "0.0.0.0"}, {}, "unicast"),
+        ({"ansible_host": "root:hunter2@10.0.0.2"}, {}, "password"),
+        ({"ansible_host": "10.0.0.1"}, {}, "both the node chat@10.0.0.1"),
+        ({"ansible_host": "10.0.0.2"}, {"port_variable": "dist"}, "no value for dist"),
+        ({"ansible_host": "10.0.0.2", "dist": 70000}, {"port_variable": "dist"}, "not a port"),
+        ({"ansible_host": "10.0.0.2:1", "dist": 2}, {"port_variable": "dist"}, "port"),
+        ({"ansible_host": "10.0.0.2", "node": "a b"}, {"name_variable": "node"}, "name"),
+    ],
+)
+def test_host_that_is_not_a_valid_node_makes_the_discovery_partial(
+    variables: dict[str, Any], config: dict[str, Any], fact: str
+) -> None:
+    found = discovered({"one": GOOD, "two": variables}, node_basename="chat", **config)
+    assert (found.status, [node.address for node in found.nodes]) == ("partial", ["10.0.0.1"])
+    (reason,) = found.reasons
+    assert "host 'two'" in reason
+    assert fact in reason
+    assert "hunter2" not in reason
+
+
+@pytest.mark.parametrize("variables", [{}, {"state": "running"}, {"state": True}])
+def test_host_with_an_unknown_state_is_listed_as_not_ready(variables: dict[str, Any]) -> None:
+    found = discovered({"10.0.0.2": variables}, state_variable="state")
+    assert (found.status, [node.state for node in found.nodes]) == ("partial", ["not_ready"])
+
+
+def test_number_of_reasons_is_limited() -> None:
+    found = discovered({f"host{number}": {} for number in range(1000)}, address_variable="ip")
+    assert (len(found.reasons), found.reasons[-1]) == (11, "and 990 more problems")
+
+
+@pytest.mark.parametrize(
+    "config",
+    [{"hosts": ","}, {"hosts": " "}, {"hosts": "a,@file"}, {"address_variable": "{{ ip }}"}, {"sources": []}],
+)
+def test_invalid_option_is_refused(config: dict[str, Any]) -> None:
+    with pytest.raises(OptionError, match=rf"^config\.{next(iter(config))}"):
+        discovered({}, **config)
+
+
+def test_erlang_driver_needs_a_basename_or_a_name_variable() -> None:
+    with pytest.raises(OptionError, match=r"^config\.node_basename"):
+        topology_of({"strategy": "inventory", "config": {"sources": ["hosts.yml"]}})
+    assert topology_of({"strategy": "inventory", "config": {"sources": ["hosts.yml"], "name_variable": "node"}})
