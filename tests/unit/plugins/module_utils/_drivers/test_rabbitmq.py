@@ -15,7 +15,7 @@ from typing import Any, cast
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.members import BeamMembers
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import phases_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import connection_phases
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import change_results
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.change_results import problem_in
@@ -118,7 +118,9 @@ class Result:
 def planned(views: Views, *desired: str, partial: bool = False, stopping: str = "", **replies: Any) -> Result:
     """Observe and plan. Without ``desired``, all nodes of ``views`` are desired."""
     desired = desired or tuple(views)
-    observer = ClusterObserver(cast(ClusterQueries, Queries(**replies)), TOPOLOGY, phases_of(TOPOLOGY.driver_config))
+    observer = ClusterObserver(
+        cast(ClusterQueries, Queries(**replies)), TOPOLOGY, connection_phases(TOPOLOGY.driver_config)
+    )
     failures = {name: Unreachable("refused") for name in desired if name not in views}
     observation = asyncio.run(observer.complete(views, failures, frozenset(desired)))
     nodes = [Node(name, state=TERMINATING if name == stopping else READY) for name in desired]
