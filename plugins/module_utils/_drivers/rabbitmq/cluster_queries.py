@@ -22,12 +22,10 @@ from .replies import (
     replica_status_in,
     with_proof,
 )
-from .script_parts import failure_text, milliseconds, script_call
+from .script_parts import LISTING_TIME, failure_text, milliseconds, script_call
 
 HOST_TIMEOUT = 2.0
 """Seconds for the host of an unresponsive member to accept or refuse a connection."""
-_RECHECK = 2.0
-"""Seconds after which ``scripts/shared/replica_states.erl`` checks a faulty replica again."""
 
 
 class ClusterQueries:
@@ -48,7 +46,8 @@ class ClusterQueries:
         return with_proof(member, await self._call(member, call, seconds))
 
     async def definitions(self, member: RabbitView) -> frozenset[Definition]:
-        return definitions_in(await self._call(member, script_call(CLUSTER_DEFINITIONS, "the query for definitions")))
+        call = script_call(CLUSTER_DEFINITIONS, "the query for definitions")
+        return definitions_in(await self._call(member, call, LISTING_TIME))
 
     async def at_risk(
         self, member: RabbitView, running: AbstractSet[str], node: str, is_emptied: bool = False
@@ -60,7 +59,7 @@ class ClusterQueries:
         call = script_call(
             AT_RISK, "the query for queues at risk", node=Atom(node), members=running, is_emptied=is_emptied
         )
-        return queues_in(await self._call(member, call, _RECHECK))
+        return queues_in(await self._call(member, call, LISTING_TIME))
 
     async def replica_status(
         self, member: RabbitView, running: AbstractSet[str], nodes: AbstractSet[str]
@@ -68,7 +67,7 @@ class ClusterQueries:
         """Return which of ``nodes`` need replicas, and which replicas cannot vote."""
         inputs = {"nodes": nodes, "members": running, "store": Atom(member.store), "grow": self._config["grow"]}
         call = script_call(REPLICA_STATUS, "the query for replicas", **inputs)
-        return replica_status_in(await self._call(member, call, _RECHECK))
+        return replica_status_in(await self._call(member, call, LISTING_TIME))
 
     async def is_gone(self, member: RabbitView, node: str) -> bool:
         """Return True if the node's host reports to the member that no such node runs there."""

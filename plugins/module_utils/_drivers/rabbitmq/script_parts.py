@@ -14,6 +14,9 @@ from ..._erldist.terms import Atom
 from ..._model.errors import UnreachableError
 from ..common.beam.forms import script
 
+LISTING_TIME = 30.0
+"""Seconds added to the timeout of a script that visits every queue, of which a broker may have tens of thousands."""
+
 log = logging.getLogger(__name__)
 
 

@@ -18,6 +18,8 @@ from . import messages
 from .layout import Layout, has_data, has_quorum, is_cut_off
 from .replies import RabbitView, ReplicaStatus
 
+_IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
+
 
 class Departing(NamedTuple):
     """A member that is undesired or has lost its disk.
@@ -138,11 +140,11 @@ def _refusal(view: RabbitView, layout: Layout, departing: Optional[Departing]) -
     if view.peers:
         return Reason.SPLIT, messages.in_other_cluster(view, main, is_empty=has_data(main) and not has_data(view))
     if view.definitions and not view.data and main.definitions is None:
-        return Reason.NO_ANSWER, f"{main.observer} did not report the definitions to compare. The next run tries again"
+        return Reason.NO_ANSWER, f"{main.observer} did not report the definitions to compare. {_IF_SLOW}"
     if view.data or layout.unshared(view):
         return Reason.DATA, messages.would_lose(view.data, layout.unshared(view), main.definitions or ())
     if departing and departing.sole_replicas is None:
-        return Reason.NO_ANSWER, f"{departing.alive}. The next run tries again"
+        return Reason.NO_ANSWER, f"{departing.alive}. {_IF_SLOW}"
     if view.observer not in main.members and view.series != main.series:
         versions = f"it runs RabbitMQ {view.version}, and the cluster runs {main.version}"
         return Reason.OTHER_VERSION, f"{versions}. Install a {main.series} release on it"
@@ -167,7 +169,7 @@ def _entry(name: str, layout: Layout, departing: Optional[Departing]) -> Entry:
 def _faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) -> Iterator[str]:
     """Describe the queues and streams that tolerate fewer failures than their replicas suggest."""
     if replicas.error:
-        yield f"the state of the quorum queues and streams is unknown: {replicas.error}"
+        yield f"the state of the quorum queues and streams is unknown: {replicas.error}. {_IF_SLOW}"
     # The join replaces the old replicas of a node.
     yield from messages.replica_faults((one for one in replicas.problems if one.node not in joining), main.version)
 

@@ -13,7 +13,7 @@ from ..._erldist.terms import Atom
 from ..common.beam.query import ViewQuery
 from .generated_scripts import LONE_NODE_CONTENTS, NODE_STATUS
 from .replies import RUNNING, RabbitView, view_in, with_contents
-from .script_parts import script_call, value_of
+from .script_parts import LISTING_TIME, script_call, value_of
 
 _PARTITIONS = 2000
 """Milliseconds for RabbitMQ's node monitor to report partitions."""
@@ -22,7 +22,7 @@ _PARTITIONS = 2000
 class RabbitQuery(ViewQuery):
     """Reads a node's status, and the contents of a node without peers.
 
-    :param timeout: seconds for the query of the contents.
+    :param timeout: the driver's timeout in seconds.
     """
 
     calls = (script_call(NODE_STATUS, "the status query", timeout=_PARTITIONS),)
@@ -36,5 +36,5 @@ class RabbitQuery(ViewQuery):
         if view.peers or view.state != RUNNING:
             return view
         call = script_call(LONE_NODE_CONTENTS, "the query for its contents", store=Atom(view.store))
-        (contents,) = await connection.call_all([call], self._timeout)
+        (contents,) = await connection.call_all([call], self._timeout + LISTING_TIME)
         return with_contents(view, value_of(contents))
