@@ -12,7 +12,7 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
-from ..module_utils._config.policy_options import POLICY_SPEC, check_protect, policy_of, policy_warnings
+from ..module_utils._config.policy_options import POLICY_SPEC, check_protect, parse_policy, policy_warnings
 from ..module_utils._model.errors import ClusterError
 from ..module_utils._model.nodes import FAILED, Discovery
 from ..module_utils._model.observation import Observation, Unreachable, View
@@ -46,7 +46,7 @@ def membership_plan(
         config = {"node_basename": node_basename, "include_not_ready": include_not_ready}
         # The strategy is unknown here. Only DNS strategies return ``answers``, and most of them may omit live nodes.
         may_omit_live_nodes = bool(discovery.answers)
-        checked_policy = policy_of(
+        checked_policy = parse_policy(
             validate_options(topology, POLICY_SPEC, _require_mapping("policy", policy)), config, may_omit_live_nodes
         )
         # The caller's nodes may have names of any form, such as URLs.

@@ -155,10 +155,10 @@ from ..plugin_utils._inventory.problems import InventoryProblems
 from ..plugin_utils._inventory.raw_text import content_of, is_cluster_file
 from ..plugin_utils._inventory.source_options import (
     PluginError,
-    digest_of,
-    discovery_from,
     nodes_with_warnings,
-    source_from,
+    run_discovery,
+    source_cache_digest,
+    validate_source,
     without_secrets,
 )
 
@@ -186,27 +186,27 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._problems = InventoryProblems(path)
         self._path = path
         try:
-            self._read(path, cache)
+            self._read_cluster_file(path, cache)
         except (PluginError, AnsibleError) as error:
             self._problems.add(self._problems.text(error))
         self._problems.report()
 
-    def _read(self, path: str, cache: bool) -> None:
+    def _read_cluster_file(self, path: str, cache: bool) -> None:
         self._check_file(path)
         self._read_config_data(path)
         check_filters(self.get_option("filters"))
         topologies = self._add_topologies(path)
         if self.get_option("discover"):
-            found = self._fetch(topologies, path, cache)
+            nodes_by_topology = self._fetch_nodes(topologies, path, cache)
             for topology in topologies:  # in the order of the file, whichever of them were in the cache
-                if topology in found:
-                    self._call_and_collect_errors(topology, self._add_nodes, topology, found[topology])
+                if topology in nodes_by_topology:
+                    self._call_and_collect_errors(topology, self._add_nodes, topology, nodes_by_topology[topology])
 
     def _check_file(self, path: str) -> None:
         """Check the file's top-level keys first. Ansible would ignore a misspelt option and report a missing one."""
-        given = content_of(self.loader.get_text_file_contents(path).rstrip())  # as the lookup ``file`` returns it
-        if isinstance(given, Mapping) and given.get("plugin") == self.NAME:
-            check_top_level(given, self.option_definitions)
+        document = content_of(self.loader.get_text_file_contents(path).rstrip())  # as the lookup ``file`` returns it
+        if isinstance(document, Mapping) and document.get("plugin") == self.NAME:
+            check_top_level(document, self.option_definitions)
 
     def _call_and_collect_errors(self, topology: str, function: Callable[..., Any], *args: Any) -> Any:
         """Call the function and record its error instead of raising, so that the other topologies are still read."""
@@ -225,10 +225,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         valid = {}
         for topology, options in self.get_option("topologies").items():
             if self._call_and_collect_errors(topology, self._add_topology, path, topology, options):
-                if groups.setdefault(_group_of(topology), topology) == topology:
+                if groups.setdefault(_topology_group_name(topology), topology) == topology:
                     valid[topology] = options
                 else:
-                    other = groups[_group_of(topology)]
+                    other = groups[_topology_group_name(topology)]
                     self._problems.add(f"topology {topology!r}: its group name clashes with {other!r}. Rename one.")
         return valid
 
@@ -237,7 +237,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._check_name_unused(topology)
         host = self._add_host(topology, "topologies")
         try:
-            check_one_file(topology, self._files_of(topology, path))
+            check_one_file(topology, self._register_topology_file(topology, path))
             check_keys(topology, options)
         except PluginError as error:
             problem = self._problems.text(error, topology)
@@ -247,7 +247,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         _set_vars(host, host_vars(path, topology, options, self.templar.is_template))
         return True
 
-    def _files_of(self, topology: str, path: str) -> list[str]:
+    def _register_topology_file(self, topology: str, path: str) -> list[str]:
         """Record that ``path`` defines the topology, and return all files of this inventory that do."""
         files = _FILES_BY_INVENTORY.setdefault(self.inventory, {}).setdefault(topology, {})
         files.setdefault(os.path.realpath(path), path)
@@ -276,13 +276,13 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         """Add a host and return it. Set variables on this object, because a lookup by name would find a group first."""
         return self.inventory.hosts[self.inventory.add_host(name, group)]
 
-    def _fetch(
+    def _fetch_nodes(
         self, topologies: Mapping[str, Mapping[str, Any]], path: str, cache: bool
     ) -> dict[str, list[dict[str, Any]]]:
         """Return the nodes of each topology, from the cache or else by querying the sources concurrently."""
         use_cache = self.get_option("cache")
         keys: dict[str, str | None] = {}
-        found: dict[str, list[dict[str, Any]]] = {}
+        nodes_by_topology: dict[str, list[dict[str, Any]]] = {}
         with ThreadPoolExecutor(_MAX_CONCURRENT_DISCOVERIES) as pool:
             futures = {}
             for topology, options in topologies.items():
@@ -292,40 +292,42 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                     else None
                 )
                 if key and cache and key in self._cache:
-                    found[topology] = self._cache[key]["nodes"]
-                elif source := self._call_and_collect_errors(topology, self._source, topology, options):
+                    nodes_by_topology[topology] = self._cache[key]["nodes"]
+                elif source := self._call_and_collect_errors(topology, self._build_source, topology, options):
                     keys[topology] = key
-                    futures[topology] = pool.submit(discovery_from, source)
+                    futures[topology] = pool.submit(run_discovery, source)
         for topology, answer in futures.items():
             discovery = self._call_and_collect_errors(topology, answer.result)
             if discovery is not None:
-                found[topology] = nodes_with_warnings(topology, discovery)
+                nodes_by_topology[topology] = nodes_with_warnings(topology, discovery)
                 if (key := keys[topology]) and discovery.status == COMPLETE:
-                    self._cache[key] = {"nodes": found[topology]}
-        return found
+                    self._cache[key] = {"nodes": nodes_by_topology[topology]}
+        return nodes_by_topology
 
     def _cache_key(self, path: str, topology: str, options: Mapping[str, Any]) -> str:
         """Return the topology's cache key. Secrets are not part of the key and are not resolved."""
-        params = without_secrets(self._templated(without_secrets(options)))
-        return f"{self.get_cache_key(path)}_{digest_of(topology, params)}"
+        params = without_secrets(self._templated_source_params(without_secrets(options)))
+        return f"{self.get_cache_key(path)}_{source_cache_digest(topology, params)}"
 
-    def _source(self, topology: str, options: Mapping[str, Any]) -> Source:
-        return source_from(topology, with_controller_paths(self._templated(options), os.path.dirname(self._path)))
+    def _build_source(self, topology: str, options: Mapping[str, Any]) -> Source:
+        return validate_source(
+            topology, with_controller_paths(self._templated_source_params(options), os.path.dirname(self._path))
+        )
 
-    def _templated(self, options: Mapping[str, Any]) -> dict[str, Any]:
+    def _templated_source_params(self, options: Mapping[str, Any]) -> dict[str, Any]:
         self.templar.available_variables = self._vars
         values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
         return source_params({**options, **self.templar.template(values)})
 
     def _add_nodes(self, topology: str, nodes: list[dict[str, Any]]) -> None:
-        if (name := _group_of(topology)) in self.inventory.hosts:
+        if (name := _topology_group_name(topology)) in self.inventory.hosts:
             raise PluginError(f"topology {topology!r}: its group {name!r} has the same name as a host. Rename one.")
         before, is_new = set(self.inventory.hosts), name not in self.inventory.groups
         group = self.inventory.add_group(name)
         try:
             for node in nodes:
                 variables = {f"node_{key}": value for key, value in {"port": None, **node}.items()}
-                if self._is_wanted(variables) and self._call_and_collect_errors(
+                if self._passes_filters(variables) and self._call_and_collect_errors(
                     topology, self._check_node, topology, node["name"]
                 ):
                     self._add_node(topology, group, variables)
@@ -338,7 +340,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
                 self.inventory.remove_group(self.inventory.groups[group])
             raise PluginError(f"topology {topology!r}: {error}; none of its nodes was added as a host") from None
 
-    def _is_wanted(self, variables: Mapping[str, Any]) -> bool:
+    def _passes_filters(self, variables: Mapping[str, Any]) -> bool:
         self.templar.available_variables = variables
         for entry in self.get_option("filters"):
             ((decision, condition),) = entry.items()
@@ -398,5 +400,5 @@ def _set_vars(host: Host, variables: Mapping[str, Any]) -> None:
         host.set_variable(key, value)
 
 
-def _group_of(topology: str) -> str:
+def _topology_group_name(topology: str) -> str:
     return str(to_safe_group_name(f"cluster_{topology}"))

@@ -73,7 +73,7 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
-from ..plugin_utils._inventory.source_options import PluginError, discovery_from, nodes_with_warnings, source_from
+from ..plugin_utils._inventory.source_options import PluginError, nodes_with_warnings, run_discovery, validate_source
 
 _OPTIONS = ("topology", "strategy", "config")
 
@@ -89,7 +89,7 @@ class LookupModule(LookupBase):
                     options = ", ".join(_OPTIONS)
                     raise AnsibleLookupError(f"{term!r} is not a topology. Pass a dictionary with {options}.")
                 params = {**shared, **term}
-                nodes += _discovered(
+                nodes += _discover_nodes(
                     with_controller_paths(params, self._directory(params["topology"], variables or {}))
                 )
         finally:
@@ -112,10 +112,10 @@ def _remove_client_files() -> None:
         client._cleanup_temp_files()
 
 
-def _discovered(params: dict[str, Any]) -> list[dict[str, Any]]:
+def _discover_nodes(params: dict[str, Any]) -> list[dict[str, Any]]:
     topology = str(params.pop("topology"))
     try:
-        return nodes_with_warnings(topology, discovery_from(source_from(topology, params)))
+        return nodes_with_warnings(topology, run_discovery(validate_source(topology, params)))
     except PluginError as error:
         problem = str(error)
     raise AnsibleLookupError(problem)

@@ -182,7 +182,7 @@ notes:
 """
 
 from ..module_utils._config.argument_spec import DISCOVERY_SPEC
-from ..module_utils._config.topology import source_of
+from ..module_utils._config.topology import parse_source
 from ..module_utils._model.errors import FailedWithResult
 from ..module_utils._model.nodes import FAILED, PARTIAL
 from ..module_utils._model.results import ModuleResult
@@ -193,7 +193,7 @@ from ..module_utils._strategies.registry import discover
 
 
 def run_module(request: Request) -> ModuleResult:
-    source = source_of(request.params)
+    source = parse_source(request.params)
     with log_duration("discover"):
         discovery = discover(source, request.params["attempt"])
     log_discovery(discovery)

@@ -10,7 +10,7 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.benchmarks import peak_memory
@@ -19,7 +19,7 @@ from tests.benchmarks import peak_memory
 def discovered(auth: Mapping[str, Any], namespace: str, lookup: str) -> int:
     """Run one discovery, and return the number of nodes."""
     config = {"namespace": namespace, "lookup": lookup, "node_basename": "chat", **auth}
-    discovery = discover(source_of({"topology": "chat", "strategy": "kubernetes", "config": config}))
+    discovery = discover(parse_source({"topology": "chat", "strategy": "kubernetes", "config": config}))
     assert discovery.status == "complete", discovery
     return len(discovery.nodes)
 

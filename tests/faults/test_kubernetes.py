@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.faults.scene import RUNS_PER_FAULT, FaultSetup, Row, five_node_mesh
@@ -71,7 +71,7 @@ class KubeScene:
 
     def states(self) -> dict[str, str]:
         """Return each node's state as the source reports it now."""
-        return {node.name: node.state for node in discover(source_of(self.scene.topology)).nodes}
+        return {node.name: node.state for node in discover(parse_source(self.scene.topology)).nodes}
 
     def addresses(self) -> list[dict[str, Any]]:
         """Return the addresses in the Endpoints object."""

@@ -126,9 +126,9 @@ def _answers(query: dns.message.Message, data: bytes) -> bool:
     if not isinstance(answer, resolver.RecordsAnswer):
         return True
     if query.question[0].rdtype == dns.rdatatype.SRV:
-        dns_srv.nodes_of("app", answer)
+        dns_srv.nodes_from_srv_records("app", answer)
     else:
-        dns_strategy.nodes_of("app", answer.records)
+        dns_strategy.nodes_from_addresses("app", answer.records)
     return True
 
 
@@ -151,8 +151,8 @@ def _kubernetes(lookup: str, data: bytes) -> bool:
     except ClusterError:
         return False
     for mode in ("ip", "dns", "hostname"):
-        naming = _kubernetes_parse.Naming("app", mode, "cluster.local", "chat")
-        nodes, _problems = merge.merge([_kubernetes_parse.parse(lookup, items, naming)])
+        naming = _kubernetes_parse.NodeNamingRules("app", mode, "cluster.local", "chat")
+        nodes, _problems = merge.merge_pages([_kubernetes_parse.parse_page(lookup, items, naming)])
         assert len(nodes) <= _MAX_NODES
     return True
 
@@ -192,7 +192,7 @@ def _etcd(read: Callable[[dict[str, object]], object], data: bytes) -> bool:
 
 def rancher(data: bytes) -> bool:
     try:
-        _rancher_parse.parse("app", _json(data))
+        _rancher_parse.parse_service("app", _json(data))
     except ClusterError:
         return False
     return True
@@ -216,7 +216,7 @@ def exec_json(data: bytes) -> bool:
 
 
 def _exec(data: bytes, driver_config: dict[str, object]) -> bool:
-    read = output.parser_for(driver_config)
+    read = output.build_output_parser(driver_config)
     try:
         read(data)
     except ClusterError:

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common import (
     nameservers,
@@ -32,7 +32,7 @@ def read(config: Mapping[str, object], strategy: str = "dns", attempt: int = 0) 
     if strategy == "dns":
         config = {"query": APP, **config}
     config = {"node_basename": "app", **config}
-    return discover(source_of({"topology": "chat", "strategy": strategy, "config": config}), attempt)
+    return discover(parse_source({"topology": "chat", "strategy": strategy, "config": config}), attempt)
 
 
 def hosts(found: Discovery) -> list[str | None]:

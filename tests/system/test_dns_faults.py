@@ -11,7 +11,7 @@ import dns.flags
 import dns.message
 import dns.rrset
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
@@ -34,7 +34,7 @@ SKIPPED_RESPONSES = (faults.garbage, faults.wrong_id, faults.wrong_question, fau
 
 def read(config: Mapping[str, object], strategy: str = "dns", attempt: int = 0) -> Discovery:
     config = {"query": APP, "node_basename": "app", "timeout": LONG_TIMEOUT, **config}
-    return discover(source_of({"topology": "chat", "strategy": strategy, "config": config}), attempt)
+    return discover(parse_source({"topology": "chat", "strategy": strategy, "config": config}), attempt)
 
 
 def timeout_of(fault: Fault) -> float:
@@ -356,6 +356,6 @@ def test_single_service_address_is_a_node_if_the_ptr_query_fails(fault: Fault) -
     with faulty_nameserver(by_type) as ns:
         service = {"service": "app.prod.svc.cluster.local", "node_basename": "app"}
         config = {**service, "timeout": timeout_of(fault), **ns.config}
-        found = discover(source_of({"topology": "chat", "strategy": "kubernetes_dns", "config": config}))
+        found = discover(parse_source({"topology": "chat", "strategy": "kubernetes_dns", "config": config}))
     assert (found.status, found.names) == (COMPLETE, {"app@127.0.8.1"})
     assert ("udp", "1.8.0.127.in-addr.arpa.", "PTR") in ns.queries

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     COMPLETE,
@@ -38,7 +38,7 @@ def ns() -> Iterator[Nameserver]:
 
 def read(config: Mapping[str, object], strategy: str = "dns_srv") -> Discovery:
     config = {"node_basename": "app", **config}
-    return discover(source_of({"topology": "chat", "strategy": strategy, "config": config}))
+    return discover(parse_source({"topology": "chat", "strategy": strategy, "config": config}))
 
 
 def test_each_target_is_a_node_with_its_additional_address(ns: Nameserver) -> None:

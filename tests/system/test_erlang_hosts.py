@@ -12,10 +12,10 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import hosts_in, parse
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import parse, read_hosts_file
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.ansible.command import Ansible, result_of
@@ -55,7 +55,7 @@ FILES = [
 
 def read(file: Path, **config: object) -> Discovery:
     config = {"hosts_file": str(file), **config}
-    return discover(source_of({"topology": "chat", "strategy": "erlang_hosts", "config": config}))
+    return discover(parse_source({"topology": "chat", "strategy": "erlang_hosts", "config": config}))
 
 
 def write(directory: Path, *names: str) -> Path:
@@ -99,13 +99,13 @@ def test_hosts_file_is_searched_where_erlang_searches(tmp_path: Path, monkeypatc
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("HOME", str(tmp_path / "home"))
     with pytest.raises(DiscoveryError) as caught:
-        hosts_in(None)
+        read_hosts_file(None)
     (root,) = erl('io:format("~s~n", [code:root_dir()])', tmp_path)
     assert f"tried {tmp_path}/{NAME}, {tmp_path}/home/{NAME}, {root}/{NAME};" in str(caught.value)
 
     for place in (tmp_path / "home", tmp_path):
         write(place, f"{place.name}.test")
-        assert hosts_in(None) == erl('[io:format("~s~n", [H]) || H <- net_adm:host_file()]', tmp_path)
+        assert read_hosts_file(None) == erl('[io:format("~s~n", [H]) || H <- net_adm:host_file()]', tmp_path)
 
 
 def test_all_nodes_of_a_host_are_discovered_including_hidden_nodes(tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
@@ -62,7 +62,7 @@ def discovered(files: dict[str, str], *sources: str, **config: Any) -> Discovery
     for name, text in files.items():
         Path(name).parent.mkdir(exist_ok=True)
         Path(name).write_text(text)
-    found = discover(source_of({"strategy": "inventory", "config": {"sources": [*(sources or files)], **config}}))
+    found = discover(parse_source({"strategy": "inventory", "config": {"sources": [*(sources or files)], **config}}))
     assert SECRET not in repr(found)
     return found
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
@@ -29,7 +29,7 @@ def run_discovery(api: KubeApi, **config: Any) -> Discovery:
     if "namespaces" not in config:
         config.setdefault("namespace", api.namespace)
     config = {"node_basename": "chat", **api.auth, **config}
-    return discover(source_of({"topology": "t", "strategy": "kubernetes", "config": config}))
+    return discover(parse_source({"topology": "t", "strategy": "kubernetes", "config": config}))
 
 
 def states(discovery: Discovery) -> dict[str, str]:

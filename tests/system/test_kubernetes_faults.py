@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import list_requests as listing
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
@@ -40,7 +40,7 @@ def run_discovery(api: KubeDouble, **config: Any) -> Discovery:
     if "namespaces" not in config:
         config.setdefault("namespace", api.namespace)
     config = {"node_basename": "chat", "lookup": "pods", **api.auth, **config}
-    return discover(source_of({"topology": "t", "strategy": "kubernetes", "config": config}))
+    return discover(parse_source({"topology": "t", "strategy": "kubernetes", "config": config}))
 
 
 def failure(api: KubeDouble, **config: Any) -> str:

@@ -10,8 +10,8 @@ import tracemalloc
 from collections.abc import Callable
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import connect
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
+from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.auth import build_api_connection
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.list_requests import ListRequest, list_all
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
@@ -61,9 +61,11 @@ def test_next_page_is_prefetched_and_aborted_with_the_list() -> None:
             wait_until(lambda: bool(cluster.faulted), WAIT_TIMEOUT, "the request for the second page")
             raise DiscoveryError("of no use")
 
-        held, config = ResourceSnapshot(), source_of(params_of(cluster)).config
+        held, config = ResourceSnapshot(), parse_source(params_of(cluster)).config
         with pytest.raises(DiscoveryError, match="of no use"):
-            list_all(connect(config), config, ListRequest("pods", cluster.namespace, None, None, 1, 3600), take)
+            list_all(
+                build_api_connection(config), config, ListRequest("pods", cluster.namespace, None, None, 1, 3600), take
+            )
         held.await_threads()
 
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
@@ -36,7 +36,7 @@ def run_discovery(api: KubeDouble, attempt: int = 0, **config: Any) -> Discovery
     if "namespaces" not in config:
         config.setdefault("namespace", api.namespace)
     config = {"node_basename": "chat", **api.auth, **config}
-    return discover(source_of({"topology": "t", "strategy": "kubernetes", "config": config}), attempt)
+    return discover(parse_source({"topology": "t", "strategy": "kubernetes", "config": config}), attempt)
 
 
 def allow(api: KubeDouble, *resources: str) -> None:

@@ -9,7 +9,7 @@ import socket
 from contextlib import ExitStack
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
@@ -23,7 +23,7 @@ HOST = socket.gethostname().partition(".")[0]
 
 
 def read(**config: object) -> Discovery:
-    return discover(source_of({"topology": "chat", "strategy": "local_epmd", "config": config}))
+    return discover(parse_source({"topology": "chat", "strategy": "local_epmd", "config": config}))
 
 
 def test_nodes_registered_with_the_local_epmd_are_discovered() -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
@@ -30,7 +30,7 @@ SERVICE = json.dumps({"containers": [container(1, "127.0.8.1")]}).encode()
 
 def read(metadata: Metadata, **config: Any) -> Discovery:
     config = {"node_basename": "app", **metadata.config, **config}
-    return discover(source_of({"topology": "chat", "strategy": "rancher", "config": config}))
+    return discover(parse_source({"topology": "chat", "strategy": "rancher", "config": config}))
 
 
 def test_containers_of_the_calling_service_are_the_nodes() -> None:
@@ -148,7 +148,7 @@ def test_request_from_outside_a_managed_container_fails() -> None:
 @pytest.mark.parametrize("host", ["127.0.0.1:{port}", "no-such-host.invalid", f"{'a' * 64}.test"])
 def test_unreachable_metadata_service_fails_the_discovery(host: str) -> None:
     host = host.format(port=free_port("127.0.0.1"))
-    found = discover(source_of({"strategy": "rancher", "config": {"host": f"http://{host}"}}))
+    found = discover(parse_source({"strategy": "rancher", "config": {"host": f"http://{host}"}}))
     assert (found.status, found.nodes) == (FAILED, ())
     assert found.reasons[0].endswith("check config.host")
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.harness.ansible.command import Ansible
@@ -38,11 +38,11 @@ def test_service_account_has_only_the_permissions_that_its_topologies_need(ansib
 
         own = as_account(api, control, NAMESPACE, NAME, "prod")
         for lookup in LOOKUPS:
-            found = discover(source_of({"topology": "t", **topology(lookup, service_name="chat", **own)}))
+            found = discover(parse_source({"topology": "t", **topology(lookup, service_name="chat", **own)}))
             assert (found.status, found.names) == ("complete", {"chat@10.1.0.1"}), found
             with watching(topology(lookup, **own)) as heard:
                 heard.await_change()
                 assert heard.lines == []
-            elsewhere = discover(source_of({"topology": "t", **topology(lookup, "other", **own)}))
+            elsewhere = discover(parse_source({"topology": "t", **topology(lookup, "other", **own)}))
             assert elsewhere.status == "failed"
             assert "must allow the verb 'list'" in " ".join(elsewhere.reasons), elsewhere

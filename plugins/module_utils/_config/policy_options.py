@@ -10,7 +10,7 @@ from typing import Any, Collection, Iterable, Iterator, Mapping, Optional
 
 from .._model.endpoints import has_credentials
 from .._model.errors import OptionError
-from .._model.names import loose_name, why_not_a_host
+from .._model.names import spelling_insensitive_key, why_not_a_host
 from .._model.options import SECONDS_PER_DAY, Spec
 from .._model.policy import Policy
 from .values import duration_of, list_of
@@ -52,7 +52,7 @@ _DEFAULT_ABSENCE_TABLE = 600.0
 """The default seconds for which a table member must be absent. It holds data, and could only return with a new ID."""
 
 
-def policy_of(
+def parse_policy(
     options: Mapping[str, Any],
     config: Mapping[str, Any],
     may_omit_live_members: bool = False,
@@ -118,7 +118,7 @@ def check_protect(patterns: Iterable[str]) -> None:
 
 
 def _why_matches_nothing(pattern: str) -> Optional[str]:
-    loose = loose_name(pattern)
+    loose = spelling_insensitive_key(pattern)
     example = _WILDCARD.sub("x", loose)
     if not _NODE_NAME_PATTERN.fullmatch(example):
         return "does not have the form of a name"

@@ -10,7 +10,7 @@ from typing import Any, Collection, Mapping, Optional, Sequence
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from .._drivers import registry as drivers
-from .._model.endpoints import port_of
+from .._model.endpoints import parse_port
 from .._model.errors import OptionError
 from .._model.names import check_node_name, is_basename_pattern, why_not_a_host
 from .._model.nodes import Node
@@ -30,8 +30,8 @@ from .._model.reasons import VERDICTS
 from .._model.suggestions import did_you_mean
 from .._strategies import registry as strategies
 from .argument_spec import DEFAULT_DRIVER
-from .policy_options import check_protect, policy_of, policy_warnings
-from .values import duration_of, list_of, time_of
+from .policy_options import check_protect, parse_policy, policy_warnings
+from .values import duration_of, list_of, parse_time
 
 AUTO = "auto"
 _STATIC = "static"
@@ -56,12 +56,12 @@ def source_params(options: Mapping[str, Any]) -> dict[str, Any]:
     if has_own_commands and "verbatim" in strategies.options_of(params["strategy"]).names:
         defaults["verbatim"] = True
     if is_basename_pattern(config.get("node_basename")) and isinstance(driver_config, Mapping):
-        defaults["epmd_port"] = port_of(driver_config.get("epmd_port"))
+        defaults["epmd_port"] = parse_port(driver_config.get("epmd_port"))
     unset = {key: value for key, value in defaults.items() if value and config.get(key) is None}
     return {**params, "config": {**config, **unset}} if unset else params
 
 
-def source_of(params: Mapping[str, Any]) -> Source:
+def parse_source(params: Mapping[str, Any]) -> Source:
     """Validate the discovery options of a topology.
 
     :param params: ``topology``, ``strategy`` and ``config``, as the argument spec returns them.
@@ -81,10 +81,10 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     """Validate all options of a topology.
 
     :param params: what the argument spec returns.
-    :raises OptionError: see :func:`source_of`.
+    :raises OptionError: see :func:`parse_source`.
     """
 
-    source = source_of({**params, **source_params(params)})
+    source = parse_source({**params, **source_params(params)})
     strategy_options = strategies.options_of(source.strategy)
     driver = params.get("driver") or DEFAULT_DRIVER
     check_known("driver", driver, drivers.NAMES)
@@ -101,7 +101,7 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
             "basename, or config.node_basename_label",
         )
     preset = driver_config[options.other_driver] if options.other_driver else None
-    policy = policy_of(
+    policy = parse_policy(
         params.get("policy") or {}, source.config, strategy_options.may_omit_live_members, options.keeps_table
     )
     check_protect(policy.protect)
@@ -112,31 +112,31 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
         drivers.options_of(preset).own(driver_config) if preset else driver_config,
         policy,
         **{call: _unless_builtin(options, call, params.get(call)) for call in CALLS},
-        paused_until=pause_of(params.get("paused_until")),
+        paused_until=parse_paused_until(params.get("paused_until")),
         warnings=(*overridden, *policy_warnings(policy, f"driver {preset or driver!r}", used)),
     )
 
 
-def watch_of(given: Any) -> Optional[bool]:
+def parse_watch_option(value: Any) -> Optional[bool]:
     """Parse the option ``watch``.
 
     :returns: None for ``auto``, which watches where the source can be watched.
     :raises OptionError: the value is neither ``auto`` nor a boolean that Ansible accepts.
     """
-    if str(given).strip().lower() == AUTO:
+    if str(value).strip().lower() == AUTO:
         return None
     try:
-        return bool(boolean(given))
+        return bool(boolean(value))
     except TypeError:
-        raise OptionError("watch", f"{given!r} is not '{AUTO}', true or false") from None
+        raise OptionError("watch", f"{value!r} is not '{AUTO}', true or false") from None
 
 
-def fail_on_of(given: Collection[str]) -> list[str]:
+def parse_fail_on(requested: Collection[str]) -> list[str]:
     """Parse the option ``fail_on``.
 
     :raises OptionError: a word is neither a verdict nor ``busy``.
     """
-    words = list_of(given)
+    words = list_of(requested)
     known = (*VERDICTS, BUSY)
     for word in words:
         if word not in known:
@@ -145,31 +145,31 @@ def fail_on_of(given: Collection[str]) -> list[str]:
     return words
 
 
-def pause_of(given: Optional[str]) -> Optional[float]:
+def parse_paused_until(text: Optional[str]) -> Optional[float]:
     """Parse the option ``paused_until`` into seconds since 1970.
 
     :raises OptionError: the value is not a time.
     """
-    return time_of("paused_until", given) if given else None
+    return parse_time("paused_until", text) if text else None
 
 
-def _with_defaults(path: str, chosen: str, options: Options, given: Mapping[str, Any]) -> dict[str, Any]:
+def _with_defaults(path: str, chosen: str, options: Options, supplied: Mapping[str, Any]) -> dict[str, Any]:
     """Return the value of every option: parsed if it is given, otherwise its default.
 
     :raises OptionError: an option is unknown, missing, cannot be parsed, or is not one of its choices.
     """
-    values = {key: value for key, value in given.items() if value is not None}
+    values = {key: value for key, value in supplied.items() if value is not None}
     check_option_names(path, chosen, options, values)
     for key, option in options.options.items():
         if option.required and key not in values:
             raise OptionError(f"{path}.{key}", f"is required by {chosen!r}")
     return {
-        key: _parsed(f"{path}.{key}", option, values[key]) if key in values else option.default
+        key: _parse_option_value(f"{path}.{key}", option, values[key]) if key in values else option.default
         for key, option in options.options.items()
     }
 
 
-def _parsed(path: str, option: Option, value: Any) -> Any:
+def _parse_option_value(path: str, option: Option, value: Any) -> Any:
     if option.type == DURATION:
         return duration_of(path, value)
     if option.type == "list" and isinstance(value, list):
@@ -245,25 +245,25 @@ def check_supported(driver: str, options: DriverOptions, params: Mapping[str, An
     """
     for word in _OPTIONAL_FEATURES:
         if word not in options.supported and _value_at(word, params) is not None:
-            choices = ", ".join(map(_path, options.supported)) or "no option of this kind"
-            raise OptionError(_path(word), f"is not supported by {driver} (which supports {choices}). Remove it")
+            choices = ", ".join(map(_option_path, options.supported)) or "no option of this kind"
+            raise OptionError(_option_path(word), f"is not supported by {driver} (which supports {choices}). Remove it")
     for reason, without in options.conflicts.items():
         value = _unless_builtin(options, reason, _value_at(reason, params))
         for word in without if value is not None else ():
             if _value_at(word, params) is not None:
-                given = f"{_path(reason)} {value!r}" if isinstance(value, str) else _path(reason)
-                raise OptionError(_path(word), f"cannot be combined with {given}. Remove one of them")
+                setting = f"{_option_path(reason)} {value!r}" if isinstance(value, str) else _option_path(reason)
+                raise OptionError(_option_path(word), f"cannot be combined with {setting}. Remove one of them")
 
 
 def _value_at(key_name: str, params: Mapping[str, Any]) -> Any:
     """Return the value of an option, or None if it is unset or false."""
-    found: Any = params
-    for key in _path(key_name).split("."):
-        found = (found or {}).get(key)
-    return None if found is False else found
+    current: Any = params
+    for key in _option_path(key_name).split("."):
+        current = (current or {}).get(key)
+    return None if current is False else current
 
 
-def _path(word: str) -> str:
+def _option_path(word: str) -> str:
     return _OPTIONAL_FEATURES.get(word) or f"driver_config.{word}"
 
 

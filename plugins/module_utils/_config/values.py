@@ -94,7 +94,7 @@ def _parse_time_span(text: str) -> Optional[float]:
     return round(sum(float(number) * _SECONDS_PER_UNIT[unit] for number, unit in parts), 9)
 
 
-def time_of(option: str, value: str) -> float:
+def parse_time(option: str, value: str) -> float:
     """Parse a date, year first, with an optional time of day and zone. Without a zone it is UTC.
 
     :returns: seconds since 1970.

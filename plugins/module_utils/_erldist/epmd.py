@@ -37,7 +37,7 @@ async def look_up_port(node: str, address: Address, epmd_port: int, deadline: fl
     where = f"epmd for {node} on {address.text(epmd_port)}"
     name = node.partition("@")[0].encode()
     request = (len(name) + 1).to_bytes(2, "big") + bytes((_PORT2_REQ,)) + name
-    response = await _query(
+    response = await _query_epmd(
         where, address, epmd_port, request, _MAX_PORT_RESPONSE, _is_complete_port_response, deadline, dial
     )
     if response[:2] == bytes((_PORT2_RESP, 1)):
@@ -67,18 +67,18 @@ async def names(host: str, epmd_port: int, timeout: float) -> list[tuple[str, in
     ):
         where = f"epmd on {address.text(epmd_port)}"
         try:
-            response = await _query(
+            response = await _query_epmd(
                 where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, address_deadline, dial
             )
         except EpmdUnreachable as error:
             failure = error
             continue
-        found = _parse_names(response)
-        if found is None:
+        entries = _parse_names(response)
+        if entries is None:
             raise ProtocolError(
                 f"{where} sent an invalid response: the service is not epmd, or the response is truncated"
             )
-        return found
+        return entries
     raise failure
 
 
@@ -93,7 +93,9 @@ async def _registered_names(where: str, address: Address, epmd_port: int, deadli
     """Return the names that epmd lists as a suffix for a message, or nothing if the query fails."""
     deadline = min(deadline, asyncio.get_running_loop().time() + _NAMES_HINT_TIMEOUT)
     try:
-        response = await _query(where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, deadline, dial)
+        response = await _query_epmd(
+            where, address, epmd_port, _NAMES_REQUEST, _MAX_NAMES_RESPONSE, None, deadline, dial
+        )
     except UnreachableError:
         return ""
     registered = _parse_names(response)
@@ -130,13 +132,13 @@ def _parse_names(response: bytes) -> Optional[list[tuple[str, int]]]:
         return None
     if lines.pop():
         return None
-    found = [_NAME_LINE.fullmatch(line) for line in lines]
-    if not all(found):
+    matches = [_NAME_LINE.fullmatch(line) for line in lines]
+    if not all(matches):
         return None
-    return [(match.group(1), int(match.group(2))) for match in found if match]
+    return [(match.group(1), int(match.group(2))) for match in matches if match]
 
 
-async def _query(
+async def _query_epmd(
     where: str,
     address: Address,
     epmd_port: int,

@@ -86,7 +86,7 @@ class ApiConnection:
         return [config["namespace"] or self.namespace]
 
 
-def connect(config: Mapping[str, Any]) -> ApiConnection:
+def build_api_connection(config: Mapping[str, Any]) -> ApiConnection:
     """Build the connection to the API server. No request is sent, but a kubeconfig's credential plugin may run.
 
     :raises OptionError: an option, or the kubeconfig, is wrong.
@@ -116,7 +116,7 @@ def connect(config: Mapping[str, Any]) -> ApiConnection:
 
 
 def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
-    """Return a key that identifies the API server and namespace that :func:`connect` would use.
+    """Return a key that identifies the API server and namespace that :func:`build_api_connection` would use.
 
     The key contains neither the token nor the user, but may contain a proxy password.
 
@@ -135,7 +135,7 @@ def api_server_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
 
 
 def connection_key(config: Mapping[str, Any]) -> tuple[Any, ...]:
-    """Return the options that :func:`connect` uses. Equal options mean the same server and credentials."""
+    """Return the options that :func:`build_api_connection` uses. Equal options mean the same server and credentials."""
     return tuple(config[option] for option in _VARIABLES_BY_OPTION)
 
 

@@ -29,7 +29,7 @@ from .._io.net import Address, DeadlinePassed, dial, resolve_host, with_shared_d
 from .._io.text import one_line
 from .._io.threads import to_thread
 from .._model.errors import ClusterError, MissingLibraryError, PortForwardError
-from .auth import USER_AGENT, ApiConnection, connect
+from .auth import USER_AGENT, ApiConnection, build_api_connection
 from .credential_plugin import evict_tokens
 from .diagnostics import http_error_advice, is_pod_not_found, status_message, tls_advice
 from .pods import Pod
@@ -75,7 +75,7 @@ class ApiServer:
         :param deadline: a time on the event loop's clock.
         :raises PortForwardError: there are no credentials, or the API server's name has no address.
         """
-        connecting = to_thread(lambda: connect(config))
+        connecting = to_thread(lambda: build_api_connection(config))
         try:
             connection = await asyncio.wait_for(connecting, _time_left(deadline))
         except asyncio.TimeoutError:

@@ -39,7 +39,7 @@ LABEL = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
 _LABEL = re.compile(LABEL)
 
 
-def is_label(name: Any) -> bool:
+def is_dns_label(name: Any) -> bool:
     """Return True if ``name`` is a valid name for a namespace or a Service."""
     return isinstance(name, str) and _LABEL.fullmatch(name) is not None
 

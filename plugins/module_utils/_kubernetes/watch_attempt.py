@@ -18,7 +18,7 @@ import time
 from typing import Any, Callable, Mapping, Optional
 
 from .abortable_connection import AbortableConnection
-from .auth import ApiConnection, connect
+from .auth import ApiConnection, build_api_connection
 from .diagnostics import root_cause, sanitize_server_message
 from .list_requests import (
     MAX_BYTES,
@@ -87,7 +87,7 @@ class WatchAttempt:
         :raises MissingLibraryError: the kubernetes client is not installed.
         """
         # Connect again for each attempt, because tokens and certificates are rotated during a long watch.
-        connection = connect(self._config)
+        connection = build_api_connection(self._config)
         with translated_errors(connection, self._listing.describe("watch"), self._listing.timeout):
             pool = connection.pool.connection_from_url(connection.host)
         try:

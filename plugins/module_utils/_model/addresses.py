@@ -47,7 +47,7 @@ _WITHOUT_ZEROS = re.compile(f"{_IPV6_GROUP}(?::{_IPV6_GROUP})*(?:::(?:{_IPV6_GRO
 _MAY_BE_UNUSABLE = re.compile(r"0\.|2[235]|::$|::ffff:|f[ef]", re.IGNORECASE).match
 
 
-def ip_of(text: str) -> Ip:
+def parse_ip(text: str) -> Ip:
     """Parse an IP address.
 
     :raises ValueError: the text is not an address, or has a zone.
@@ -77,7 +77,7 @@ def canonical(text: Any) -> Optional[str]:
     if _is_plain_ipv4(text) or _is_plain_ipv6(text):
         return text
     try:
-        return format_address(ip_of(text))
+        return format_address(parse_ip(text))
     except ValueError:
         return None
 
@@ -109,7 +109,7 @@ def normalize_address(text: str) -> str:
         return text
     address, percent, zone = text.partition("%")
     try:
-        return f"{format_address(ip_of(address))}{percent}{zone}"
+        return f"{format_address(parse_ip(address))}{percent}{zone}"
     except ValueError:
         return text
 
@@ -132,7 +132,7 @@ def usable_addresses(texts: Sequence[str]) -> Sequence[str]:
     """Return the addresses at which a host can be reached."""
     if not any(map(_MAY_BE_UNUSABLE, texts)):
         return texts
-    return [text for text in texts if why_unusable(ip_of(text)) is None]
+    return [text for text in texts if why_unusable(parse_ip(text)) is None]
 
 
 def embedded_ipv4(number: int, prefixes: Sequence[Prefix] = ()) -> Iterator[int]:
@@ -159,7 +159,7 @@ def nat64_prefixes(synthesized: Iterable[str]) -> list[Prefix]:
 
     :param synthesized: the AAAA records of ``ipv4only.arpa``, which has none of its own (RFC 7050 section 3).
     """
-    numbers = [ip_of(text).number for text in synthesized]
+    numbers = [parse_ip(text).number for text in synthesized]
     prefixes = {
         Prefix(number >> (128 - length), length)
         for number in numbers

@@ -60,9 +60,9 @@ def parse_endpoint(text: str) -> Endpoint:
         raise ValueError("has several colons: write an IPv6 address in brackets")
     if not (_is_ipv6(host) if is_v6 else _HOST.fullmatch(host)):
         raise ValueError("has no valid host name or IP address")
-    if port is not None and port_of(port) is None:
+    if port is not None and parse_port(port) is None:
         raise ValueError("has a port that is not a number from 1 to 65535")
-    return Endpoint(host, port_of(port), scheme.lower() if is_url else None)
+    return Endpoint(host, parse_port(port), scheme.lower() if is_url else None)
 
 
 def try_parse_endpoint(text: str) -> Optional[Endpoint]:
@@ -101,7 +101,7 @@ def _is_url(text: str) -> bool:
     return endpoint is not None and ("." in endpoint.host or ":" in endpoint.host)
 
 
-def port_of(value: Any) -> Optional[int]:
+def parse_port(value: Any) -> Optional[int]:
     """Return a number or its digits as a port, or None if the value is not a port."""
     if isinstance(value, str) and re.fullmatch(r"[0-9]{1,5}", value):
         value = int(value)

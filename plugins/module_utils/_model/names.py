@@ -43,7 +43,7 @@ def why_not_a_host(text: str) -> Optional[str]:
     return "is not a valid host name" if ".." in text or text.startswith(".") else None
 
 
-def loose_name(name: str) -> str:
+def spelling_insensitive_key(name: str) -> str:
     """Return a key that is equal for all spellings of a node's name.
 
     The key ignores surrounding spaces, letter case, a final dot, a port, a URL scheme, and the notation of an IP

@@ -198,12 +198,12 @@ def check_known(option: str, value: Any, known: Collection[str]) -> None:
         raise OptionError(option, f"{value!r} is unknown, choose one of {', '.join(sorted(known))}{hint}")
 
 
-def check_option_names(option: str, chosen: str, options: Options, given: Iterable[str]) -> None:
+def check_option_names(option: str, chosen: str, options: Options, supplied: Iterable[str]) -> None:
     """Raise :class:`OptionError` if a given key is not an option of the chosen strategy or driver.
 
-    :param option: ``config`` or ``driver_config``, whose keys are ``given``.
+    :param option: ``config`` or ``driver_config``, whose keys are ``supplied``.
     """
-    for key in sorted(given):
+    for key in sorted(supplied):
         if key not in options.names:
             choices = ", ".join(sorted(options.names)) or "none"
             problem = f"is not an option of {chosen!r} (its options: {choices})"

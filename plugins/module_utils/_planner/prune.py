@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 from typing import Iterator, Mapping, Optional, Sequence
 
 from .._model.member_table import DEAD, RUNS, MemberTable
-from .._model.names import loose_name
+from .._model.names import spelling_insensitive_key
 from .._model.nodes import COMPLETE, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, REFUSE, Action
@@ -36,7 +36,7 @@ def prune_actions(
     """Yield the decision for each undesired member that is linked to a desired node, ordered by name."""
     candidates = []
     other_names = _names_answered_as(discovery, observation)
-    unmatched = {loose_name(name): name for name in sorted(discovery.names - observation.members)}
+    unmatched = {spelling_insensitive_key(name): name for name in sorted(discovery.names - observation.members)}
     for name in sorted(undesired_members(discovery, observation)):
         verdict = (
             _kept_as_exempt(name, observation, policy)
@@ -114,9 +114,9 @@ def _is_protected(pattern: str, name: str) -> bool:
     """Return True if a ``protect`` pattern matches any spelling of the name, or just its host."""
     if fnmatchcase(name, pattern):
         return True
-    loose = loose_name(pattern)
+    loose = spelling_insensitive_key(pattern)
     # Patterns are split at spaces, so a name that contains spaces is matched word by word.
-    words = [loose_name(word) for word in name.split()]
+    words = [spelling_insensitive_key(word) for word in name.split()]
     return any(fnmatchcase(part, loose) for word in words for part in (word, word.rpartition("@")[2]))
 
 
@@ -349,10 +349,10 @@ def _names_answered_as(discovery: Discovery, observation: Observation) -> frozen
 def _listed_spelling_of(names: Sequence[str], unmatched: Mapping[str, str]) -> Optional[str]:
     """Return a listed name that is another spelling of one of a member's names.
 
-    :param unmatched: the listed names that no member has, by their :func:`loose_name`.
+    :param unmatched: the listed names that no member has, by their :func:`spelling_insensitive_key`.
     """
     for name in names:
-        listed = unmatched.get(loose_name(name))
+        listed = unmatched.get(spelling_insensitive_key(name))
         if listed and listed not in names and not _differ_in_port(name, listed):
             return listed
     return None

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any, Callable, Collection, Coroutine, Mapping, Optional
 
-from .._config.topology import BUSY, fail_on_of
+from .._config.topology import BUSY, parse_fail_on
 from .._drivers.registry import driver_for
 from .._io.net import parse_ip_literal, resolve_host
 from .._io.threads import to_thread
@@ -109,7 +109,7 @@ def run_with_fail_on(words: Collection[str], run: Callable[[], ModuleResult]) ->
     :raises OptionError: an entry is neither a verdict nor ``busy``. Nothing was run.
     :raises RoundError: an entry matches. The error carries the full result, with the matches in ``failed_on``.
     """
-    words = fail_on_of(words)
+    words = parse_fail_on(words)
     returned = run()
     matched = [word for word in returned.values["verdict_reasons"] if word in words]
     if BUSY in words and returned.values.get("busy"):

@@ -11,7 +11,7 @@ import time
 from dataclasses import dataclass
 from typing import Any, Mapping, Optional
 
-from .._config.topology import watch_of
+from .._config.topology import parse_watch_option
 from .._config.values import duration_of
 from .._model.errors import OptionError
 from .._model.options import Source
@@ -98,7 +98,7 @@ def parse_loop_timing(source: Source, params: Mapping[str, Any]) -> LoopTiming:
     """
     duration = duration_of("duration", params["duration"], most=_YEAR)
     interval = _parse_interval(source, params["interval"])
-    wanted, is_watchable = watch_of(params["watch"]), options_of(source.strategy).watchable
+    wanted, is_watchable = parse_watch_option(params["watch"]), options_of(source.strategy).watchable
     if wanted and not is_watchable:
         warning = f"watch: strategy {source.strategy!r} cannot be watched and is polled instead. Set watch: auto"
         return LoopTiming(duration, interval, warnings=(warning,))

@@ -13,8 +13,8 @@ from .._model.addresses import (
     Prefix,
     embedded_ipv4,
     format_address,
-    ip_of,
     nat64_prefixes,
+    parse_ip,
     possible_embedded_ipv4,
     why_unusable,
 )
@@ -44,17 +44,17 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: dnspython is missing.
     """
     result = query_records(config, attempt, "config.query", config["query"], config["types"])
-    return discovery_of(config, result)
+    return discovery_from_records(config, result)
 
 
-def discovery_of(config: Mapping[str, Any], result: QueryResult) -> Discovery:
+def discovery_from_records(config: Mapping[str, Any], result: QueryResult) -> Discovery:
     """Turn the A and AAAA records of a query into a discovery."""
     addresses = [address for answer in result.answers.values() for address in answer.records]
-    nodes, left_out = nodes_of(config["node_basename"], addresses, partial(_nat64_prefixes, config, result))
+    nodes, left_out = nodes_from_addresses(config["node_basename"], addresses, partial(_nat64_prefixes, config, result))
     return result.discovery(nodes, left_out)
 
 
-def nodes_of(
+def nodes_from_addresses(
     basename: Optional[str], addresses: Iterable[str], prefixes: Prefixes = tuple
 ) -> tuple[list[Node], list[str]]:
     """Turn addresses into nodes.
@@ -63,7 +63,7 @@ def nodes_of(
     :returns: the nodes, and the reasons why addresses were skipped. Nodes are sorted by address, IPv4 first. A host
         that is also listed under a NAT64 or IPv4-mapped address gets one node, with its IPv4 address.
     """
-    ips = sorted(set(map(ip_of, addresses)))
+    ips = sorted(set(map(parse_ip, addresses)))
     problems = {ip: problem for ip in ips if (problem := why_unusable(ip))}
     if problems:
         ips = [ip for ip in ips if ip not in problems]

@@ -14,7 +14,7 @@ from .._model.names import build_node_name
 from .._model.nodes import ADDRESSES, Discovery, Node
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.resolver import RESOLVER_OPTIONS, RecordsAnswer, Srv, query_records
-from .common.service_names import not_headless_message, service_of
+from .common.service_names import not_headless_message, service_from_dns_name
 
 OPTIONS = StrategyOptions(
     {"query": Option(required=True), **BASENAME_OPTIONS, **RESOLVER_OPTIONS},
@@ -44,14 +44,16 @@ def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query
     result = query_records(config, attempt, option, query, ["SRV"])
     if "SRV" not in result.answers:
         return result.discovery([])
-    service, answer = service_of(query), result.answers["SRV"]
+    service, answer = service_from_dns_name(query), result.answers["SRV"]
     if service and any(normalize_host(record.target) == service for record in answer.records):
         return Discovery.failed([f"{option}: {not_headless_message(service)}"])
-    nodes, left_out = nodes_of(config["node_basename"], answer, several_ports=service is not None, query=query)
+    nodes, left_out = nodes_from_srv_records(
+        config["node_basename"], answer, several_ports=service is not None, query=query
+    )
     return result.discovery(nodes, left_out)
 
 
-def nodes_of(
+def nodes_from_srv_records(
     basename: Optional[str], answer: RecordsAnswer, several_ports: bool = False, query: str = ""
 ) -> tuple[list[Node], list[str]]:
     """Turn SRV records into nodes.
@@ -73,7 +75,7 @@ def nodes_of(
         if target == _ROOT:
             left_out.append("DNS record SRV '.': means that there are no nodes, but other records list some")
             continue
-        host = _spelling(records)
+        host = _preferred_target_case(records)
         try:
             name = build_node_name("SRV", basename, host)
         except OptionError as error:
@@ -86,23 +88,23 @@ def nodes_of(
         if len(ports) > 1 and not basename and _ETCD_CLIENT.match(query):
             for port in ports:
                 port_records = [record for record in records if record.port == port]
-                nodes.append(_node(f"{name}:{port}", host, port_records, addresses, query))
+                nodes.append(_node_from_target(f"{name}:{port}", host, port_records, addresses, query))
             records = records[:1]
         else:
-            nodes.append(_node(name, host, records, addresses, query))
+            nodes.append(_node_from_target(name, host, records, addresses, query))
         if len(records) > 1 or len(addresses) > 1:
             left_out += _shared_target_problems(host, records, addresses, several_ports)
     return nodes, left_out
 
 
-def _spelling(records: Sequence[Srv]) -> str:
+def _preferred_target_case(records: Sequence[Srv]) -> str:
     """Choose one spelling of a target, preferring lower case. Case does not distinguish names (RFC 4343)."""
     if len(records) == 1:
         return records[0].target[:-1]
     return min((record.target for record in records), key=str.swapcase)[:-1]
 
 
-def _node(name: str, host: str, records: Sequence[Srv], addresses: Sequence[str], query: str) -> Node:
+def _node_from_target(name: str, host: str, records: Sequence[Srv], addresses: Sequence[str], query: str) -> Node:
     record = records[0]
     if len(records) > 1:
         record = min(records, key=lambda one: (one.priority, -one.weight, one.port))

@@ -20,7 +20,7 @@ from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
 from .._model.options import Option, StrategyOptions, port, seconds
 from .common.basename_patterns import EpmdAnswer, query_epmds
-from .local_epmd import nodes_of
+from .local_epmd import nodes_from_epmd_entries
 
 OPTIONS = StrategyOptions({"hosts_file": Option("path"), "epmd_port": port(4369), "timeout": seconds(5.0)})
 
@@ -30,12 +30,12 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
 
     :raises DiscoveryError: the hosts file is missing, malformed or empty.
     """
-    hosts = hosts_in(config["hosts_file"])
+    hosts = read_hosts_file(config["hosts_file"])
     answers = asyncio.run(query_epmds(hosts, config["epmd_port"], config["timeout"]))
-    return discovery_of(dict(zip(hosts, answers)))
+    return discovery_from_epmd_answers(dict(zip(hosts, answers)))
 
 
-def discovery_of(answers: Mapping[str, EpmdAnswer]) -> Discovery:
+def discovery_from_epmd_answers(answers: Mapping[str, EpmdAnswer]) -> Discovery:
     """Combine the answers, keyed by host, into a discovery."""
     nodes: list[Node] = []
     reasons: list[str] = []
@@ -43,8 +43,8 @@ def discovery_of(answers: Mapping[str, EpmdAnswer]) -> Discovery:
         if isinstance(answer, str):
             reasons.append(f"host {host}: {answer}")
             continue
-        found, left_out = nodes_of(host, host, answer)
-        nodes += found
+        host_nodes, left_out = nodes_from_epmd_entries(host, host, answer)
+        nodes += host_nodes
         reasons += [f"host {host}: {reason}" for reason in left_out]
     if not reasons:
         return Discovery.complete(nodes)
@@ -58,13 +58,15 @@ _MAX_HOSTS = 4096
 _NOT_FOUND = (errno.ENOENT, errno.ENOTDIR)
 
 
-def hosts_in(given: Optional[str]) -> list[str]:
+def read_hosts_file(configured_path: Optional[str]) -> list[str]:
     """Return the distinct hosts of a hosts file, in order.
 
-    :param given: the file; None for the first ``.hosts.erlang`` in the search path of Erlang's ``net_adm``.
+    :param configured_path: the file; None for the first ``.hosts.erlang`` in the search path of Erlang's ``net_adm``.
     :raises DiscoveryError: the file is missing, unreadable or malformed, or lists no host.
     """
-    places = [given] if given else [os.path.join(place, NAME) for place in _search_path()]
+    places = (
+        [configured_path] if configured_path else [os.path.join(place, HOSTS_FILE_NAME) for place in _search_path()]
+    )
     for path in places:
         content = _read_file(path)
         if content is not None:
@@ -131,7 +133,7 @@ def _parse_file(path: str, content: bytes) -> list[str]:
     return hosts
 
 
-NAME = ".hosts.erlang"
+HOSTS_FILE_NAME = ".hosts.erlang"
 
 # As in Erlang's scanner, a dot ends a term only before whitespace, a comment or the end of the file.
 _WHITESPACE_AND_COMMENTS = re.compile(r"(?:[\x00-\x20]+|%[^\n]*)*")
@@ -151,21 +153,22 @@ def parse(text: str) -> list[str]:
     while offset < len(text):
         host = _HOST.match(text, offset)
         if host is None:
-            raise DiscoveryError(f"{_line(text, offset)}: expected a quoted host name such as 'a.example.net'")
+            raise DiscoveryError(f"{_line_label(text, offset)}: expected a quoted host name such as 'a.example.net'")
         dot = _DOT.match(text, _skip_whitespace(text, host.end()))
         if dot is None:
-            raise DiscoveryError(f"{_line(text, offset)}: the name is not followed by a dot, or is not in quotes")
+            raise DiscoveryError(f"{_line_label(text, offset)}: the name is not followed by a dot, or is not in quotes")
         name = host[str(host.lastgroup)]
         try:
-            check_node_name(NAME, f"name@{name}")
+            check_node_name(HOSTS_FILE_NAME, f"name@{name}")
         except OptionError:
-            raise DiscoveryError(f"{_line(text, offset)}: invalid host name") from None
+            raise DiscoveryError(f"{_line_label(text, offset)}: invalid host name") from None
         key = normalize_host(name)
         places.setdefault(key, offset)
         if hosts.setdefault(key, name) != name:
-            other = _line(text, places[key])
+            other = _line_label(text, places[key])
             raise DiscoveryError(
-                f"{_line(text, offset)}: duplicates the host on {other} with a different spelling; remove one of them"
+                f"{_line_label(text, offset)}: duplicates the host on {other} with a different spelling; "
+                "remove one of them"
             )
         offset = _skip_whitespace(text, dot.end())
     return list(hosts.values())
@@ -176,5 +179,5 @@ def _skip_whitespace(text: str, offset: int) -> int:
     return blanks.end() if blanks else offset
 
 
-def _line(text: str, offset: int) -> str:
+def _line_label(text: str, offset: int) -> str:
     return f"line {text.count(chr(10), 0, offset) + 1}"

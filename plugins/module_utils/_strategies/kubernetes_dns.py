@@ -12,8 +12,8 @@ from .._model.nodes import Discovery
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions
 from .common.nameservers import RESOLV_CONF, search_domains
 from .common.resolver import ADDRESS_TYPES, RESOLVER_OPTIONS, query_records
-from .common.service_names import cluster_ip_of, not_headless_message, service_of
-from .dns import discovery_of
+from .common.service_names import cluster_ip_of, not_headless_message, service_from_dns_name
+from .dns import discovery_from_records
 
 OPTIONS = StrategyOptions(
     {"service": Option(required=True), **BASENAME_OPTIONS, "types": ADDRESS_TYPES, **RESOLVER_OPTIONS},
@@ -30,16 +30,16 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: dnspython is missing.
     """
     service = config["service"]
-    query = service if "." in service else full_name(service, search_domains())
+    query = service if "." in service else service_dns_name(service, search_domains())
     result = query_records(config, attempt, "config.service", query, config["types"])
-    name = service_of(query)
+    name = service_from_dns_name(query)
     address = cluster_ip_of(result, name, config["tcp"]) if name else None
     if name and address:
         return Discovery.failed([f"config.service: {not_headless_message(name, address)}"])
-    return discovery_of(config, result)
+    return discovery_from_records(config, result)
 
 
-def full_name(service: str, search: Sequence[str]) -> str:
+def service_dns_name(service: str, search: Sequence[str]) -> str:
     """Expand a bare Service name to its full DNS name in this pod's namespace.
 
     Only the search domain ``<namespace>.svc.<cluster domain>`` is used, which kubelet writes first in a pod's search

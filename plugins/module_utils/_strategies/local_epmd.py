@@ -10,7 +10,7 @@ import socket
 from typing import Any, Iterable, Mapping
 
 from .._erldist import epmd
-from .._model.endpoints import port_of
+from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError, UnreachableError
 from .._model.names import check_node_name
 from .._model.nodes import Discovery, Node
@@ -40,11 +40,13 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         raise DiscoveryError(
             f"{error}: check that an Erlang node runs on this machine and that config.epmd_port is correct"
         ) from error
-    nodes, left_out = nodes_of(host, _ADDRESS, registered)
+    nodes, left_out = nodes_from_epmd_entries(host, _ADDRESS, registered)
     return Discovery.partial(nodes, left_out) if left_out else Discovery.complete(nodes)
 
 
-def nodes_of(host: str, address: str, registered: Iterable[tuple[str, int]]) -> tuple[list[Node], list[str]]:
+def nodes_from_epmd_entries(
+    host: str, address: str, registered: Iterable[tuple[str, int]]
+) -> tuple[list[Node], list[str]]:
     """Turn the entries of one epmd into nodes.
 
     :param host: the part after the ``@`` of each name.
@@ -67,6 +69,6 @@ def nodes_of(host: str, address: str, registered: Iterable[tuple[str, int]]) -> 
             left_out.append(f"epmd: {len(dist_ports)} nodes share the name {base!r}, so they would count as one node")
         # A restart changes the port, so drivers still query epmd first.
         nodes.append(
-            Node(name, address, attributes={"port": dist_ports[0]}, port=port_of(dist_ports[0]), port_is_hint=True)
+            Node(name, address, attributes={"port": dist_ports[0]}, port=parse_port(dist_ports[0]), port_is_hint=True)
         )
     return nodes, left_out

@@ -17,8 +17,8 @@ from typing import Any, Mapping, Optional, Sequence
 from urllib.parse import urlsplit
 
 from .._io.threads import run_with_timeout
-from .._model.addresses import format_address, ip_of, why_unusable
-from .._model.endpoints import port_of
+from .._model.addresses import format_address, parse_ip, why_unusable
+from .._model.endpoints import parse_port
 from .._model.errors import DiscoveryError, OptionError
 from .._model.names import build_node_name
 from .._model.nodes import NODE_STATES, NOT_READY, READY, TERMINATING, Discovery, Node
@@ -38,7 +38,7 @@ OPTIONS = StrategyOptions(
 _PATH = "/latest/self/service"
 _MAX_BYTES = 32 * 1024 * 1024
 _REDIRECTED = "; redirects are not followed, because the metadata service identifies the caller by its address"
-_HINTS = {
+_HINTS_BY_STATUS = {
     **dict.fromkeys((301, 302, 303, 307, 308), _REDIRECTED),
     404: "; the request must come from a container in Rancher's managed network",
 }
@@ -54,7 +54,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     _check_host(config["host"])
     url = config["host"].rstrip("/") + _PATH
     try:
-        return parse(config["node_basename"], _decode_json(_MetadataRequest(url).body(config["timeout"])))
+        return parse_service(config["node_basename"], _decode_json(_MetadataRequest(url).body(config["timeout"])))
     except DiscoveryError as error:
         raise DiscoveryError(f"{url}: {error}") from None
 
@@ -126,7 +126,7 @@ class _MetadataRequest:
 
 def _read_body(response: http.client.HTTPResponse) -> bytes:
     if response.status != 200:
-        raise DiscoveryError(f"answered {response.status}{_HINTS.get(response.status, '')}")
+        raise DiscoveryError(f"answered {response.status}{_HINTS_BY_STATUS.get(response.status, '')}")
     body = response.read(_MAX_BYTES + 1)
     if len(body) > _MAX_BYTES:
         raise DiscoveryError(f"the response is larger than {_MAX_BYTES >> 20} MiB")
@@ -145,7 +145,7 @@ _HEALTHY = (None, "healthy", "updating-healthy")
 _ATTRIBUTES = ("name", "uuid", "host_uuid", "state", "health_state")
 
 
-def parse(basename: Optional[str], service: Any) -> Discovery:
+def parse_service(basename: Optional[str], service: Any) -> Discovery:
     """Turn the containers of a service into a discovery.
 
     :param service: the decoded response to ``self/service``.
@@ -153,9 +153,9 @@ def parse(basename: Optional[str], service: Any) -> Discovery:
     """
     nodes: list[Node] = []
     problems: list[str] = []
-    for container in _not_stopped(service):
+    for container in _active_containers(service):
         try:
-            nodes.append(_node(basename, container))
+            nodes.append(_node_from_container(basename, container))
         except _UnusableContainer as problem:
             problems.append(str(problem))
     nodes, shared = _deduplicate(nodes)
@@ -186,14 +186,14 @@ class _UnusableContainer(Exception):
     """A container cannot be turned into a node. The message gives the reason."""
 
 
-def _not_stopped(service: Any) -> list[Mapping[str, Any]]:
-    containers = [container for container in _containers(service) if container["state"] != _STOPPED]
+def _active_containers(service: Any) -> list[Mapping[str, Any]]:
+    containers = [container for container in _service_containers(service) if container["state"] != _STOPPED]
     if not containers:
         raise DiscoveryError("the response lists only stopped containers, although the calling container is running")
     return containers
 
 
-def _containers(service: Any) -> list[Mapping[str, Any]]:
+def _service_containers(service: Any) -> list[Mapping[str, Any]]:
     containers = service.get("containers") if isinstance(service, dict) else None
     if not containers:
         # The caller is a container of the service, so a valid list is never empty.
@@ -212,14 +212,14 @@ def _is_container(value: Any) -> bool:
     return all(value.get(key) is None or isinstance(value[key], str) for key in _ATTRIBUTES)
 
 
-def _node(basename: Optional[str], container: Mapping[str, Any]) -> Node:
+def _node_from_container(basename: Optional[str], container: Mapping[str, Any]) -> Node:
     """Convert a container to a node; raise _UnusableContainer if it has no usable address."""
     subject = f"container {str(container.get('name') or container.get('uuid'))[:80]!r} ({container['state'][:80]})"
     ips = container.get("ips")
     if not ips:
         raise _UnusableContainer(f"{subject} has no address")
     try:
-        ip = ip_of(ips[0])
+        ip = parse_ip(ips[0])
     except ValueError:
         raise _UnusableContainer(f"{subject}: {ips[0][:80]!r} is not an address") from None
     address = format_address(ip)
@@ -229,17 +229,17 @@ def _node(basename: Optional[str], container: Mapping[str, Any]) -> Node:
     name = build_node_name("Rancher", basename, address)
     attributes = {f"container_{key}" if key == "name" else key: container.get(key) for key in _ATTRIBUTES}
     port = _only_port(container.get("ports"))
-    return Node(name, address, _state(container), attributes, port, port is not None)
+    return Node(name, address, _node_state(container), attributes, port, port is not None)
 
 
 def _only_port(published: Any) -> Optional[int]:
     """Return the container's port if it publishes exactly one TCP port, as in ``0.0.0.0:8080:80/tcp``."""
     entries = published if isinstance(published, list) else ()
     ports = {str(one).rpartition(":")[2].partition("/")[0] for one in entries if not str(one).endswith("/udp")}
-    return port_of(ports.pop()) if len(ports) == 1 else None
+    return parse_port(ports.pop()) if len(ports) == 1 else None
 
 
-def _state(container: Mapping[str, Any]) -> str:
+def _node_state(container: Mapping[str, Any]) -> str:
     state = container["state"]
     if state == _STOPPING:
         return TERMINATING

@@ -23,10 +23,10 @@ from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Discovery
 from ...module_utils._model.options import Source
 from ...module_utils._reconcile.timing import Backoff, LoopTiming, parse_loop_timing, wait_until_due
-from .._inventory.source_options import PluginError, discovery_from, masked_error, without_tags
+from .._inventory.source_options import PluginError, masked_error, run_discovery, without_tags
 from .membership_changes import EMPTY_SOURCE_MESSAGE, MembershipDiff, SourceEvent
 from .restarting_watch import keep_watching
-from .topologies import source_of_topology, sources_in
+from .topologies import read_inventory_sources, source_of_topology
 
 SPEC: dict[str, dict[str, Any]] = {
     "interval": {"type": "str", "default": "30"},
@@ -70,7 +70,9 @@ async def emit_events(queue: Queue, args: Mapping[str, Any]) -> None:
 
 def _create_watchers(queue: Queue, args: Mapping[str, Any]) -> list[TopologyWatcher]:
     options = _validate_arguments(args)
-    sources = sources_in(options["inventory"]) if options["inventory"] else _inline_sources(options["topologies"])
+    sources = (
+        read_inventory_sources(options["inventory"]) if options["inventory"] else _inline_sources(options["topologies"])
+    )
     return [TopologyWatcher(source, _parse_timing(source, options), queue) for source in sources]
 
 
@@ -148,7 +150,7 @@ class TopologyWatcher:
 
     async def _discover(self) -> Discovery:
         try:
-            return await to_thread(lambda: discovery_from(self._source))
+            return await to_thread(lambda: run_discovery(self._source))
         except PluginError as error:
             return Discovery.failed([str(error)], self._source.authoritative)
 

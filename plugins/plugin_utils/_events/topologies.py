@@ -20,10 +20,10 @@ from ...module_utils._model.options import Source
 from .._inventory.cluster_file import check_keys, check_name, check_one_file, check_top_level
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.raw_text import PLUGIN, is_cluster_file
-from .._inventory.source_options import PluginError, source_from
+from .._inventory.source_options import PluginError, validate_source
 
 
-def sources_in(paths: Iterable[str]) -> list[Source]:
+def read_inventory_sources(paths: Iterable[str]) -> list[Source]:
     """Return the sources of all topologies in these inventory files and directories.
 
     Templates can use lookups, as in the inventory. There are no extra variables here.
@@ -34,10 +34,10 @@ def sources_in(paths: Iterable[str]) -> list[Source]:
     sources: dict[str, Source] = {}
     files: dict[str, list[str]] = {}
     problems: list[str] = []
-    for path in _files(paths):
+    for path in _inventory_files(paths):
         try:
-            loader = _loader()
-            topologies = _topologies_in(loader, path)
+            loader = _vault_loader()
+            topologies = _read_topologies(loader, path)
         except (PluginError, AnsibleError) as error:
             problems.append(f"{path}: {error}")
             continue
@@ -64,10 +64,10 @@ def source_of_topology(name: Any, options: Any, templar: Templar | None = None, 
     check_keys(name, options)
     values = {key: options[key] for key in ("strategy", "config") if options.get(key) is not None}
     params = source_params({**options, **(templar.template(values) if templar else values)})
-    return source_from(name, with_controller_paths(params, directory))
+    return validate_source(name, with_controller_paths(params, directory))
 
 
-def _files(paths: Iterable[str]) -> list[str]:
+def _inventory_files(paths: Iterable[str]) -> list[str]:
     """Expand directories into their inventory files, and return each file once.
 
     :raises PluginError: a path does not exist, or is a directory without an inventory file.
@@ -76,24 +76,24 @@ def _files(paths: Iterable[str]) -> list[str]:
     for path in map(Path, paths):
         if not path.exists():
             raise PluginError(f"inventory: {path} does not exist")
-        found = [path] if path.is_file() else sorted(file for file in path.iterdir() if is_cluster_file(str(file)))
-        if not found:
+        candidates = [path] if path.is_file() else sorted(file for file in path.iterdir() if is_cluster_file(str(file)))
+        if not candidates:
             raise PluginError(f"inventory: the directory {path} has no .yml file with the line 'plugin: {PLUGIN}'")
-        for file in found:
+        for file in candidates:
             files.setdefault(file.resolve(), str(file))
     return list(files.values())
 
 
-def _topologies_in(loader: DataLoader, path: str) -> Mapping[str, Any]:
-    given = loader.load_from_file(path, cache="none", trusted_as_template=True)
-    if not isinstance(given, Mapping) or given.get("plugin") != PLUGIN:
+def _read_topologies(loader: DataLoader, path: str) -> Mapping[str, Any]:
+    document = loader.load_from_file(path, cache="none", trusted_as_template=True)
+    if not isinstance(document, Mapping) or document.get("plugin") != PLUGIN:
         raise PluginError(f"is not an inventory of topologies: it has no line 'plugin: {PLUGIN}'")
-    check_top_level(given, given)
-    topologies: Mapping[str, Any] = given["topologies"]
+    check_top_level(document, document)
+    topologies: Mapping[str, Any] = document["topologies"]
     return topologies
 
 
-def _loader() -> DataLoader:
+def _vault_loader() -> DataLoader:
     """Return a loader with the Vault passwords from the files in Ansible's configuration. Prompts are not possible."""
     loader = DataLoader()
     secrets = []

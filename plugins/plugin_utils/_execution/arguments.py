@@ -57,7 +57,7 @@ def request_of(arguments: Mapping[str, Any], spec: Mapping[str, Any], check_mode
     return request
 
 
-def short_secrets(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> Iterator[str]:
+def short_secret_warnings(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> Iterator[str]:
     """Yield a warning for each secret so short that masking it garbles the output."""
     topology = str(arguments.get("topology") or "default")
     for path, value in secrets_in(spec, arguments):

@@ -99,7 +99,7 @@ class EventTailer:
         self._file, self._partial_line = None, b""
 
 
-def show(line: str) -> None:
+def print_to_stderr(line: str) -> None:
     """Print a line to standard error. Standard output is not flushed unless it is a terminal."""
     Display().display(line, color=C.config.get_config_value("COLOR_CHANGED"), stderr=True)
 

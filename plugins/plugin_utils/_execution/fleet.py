@@ -21,13 +21,13 @@ from ...module_utils._module import Command, Request
 from ...module_utils._private_api import inventory_host
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
-from .arguments import arguments_from, request_of, short_secrets
-from .event_tail import EventTailer, show
+from .arguments import arguments_from, request_of, short_secret_warnings
+from .event_tail import EventTailer, print_to_stderr
 from .loop_supervisor import report_failure
 from .role_options import RoleOptions
 from .runner import can_stand_in_for, print_debug_log, run_topologies
 
-_INVALID = (AnsibleError, TypeError, ValueError)
+_INVALID_VARIABLE_ERRORS = (AnsibleError, TypeError, ValueError)
 
 
 @dataclass(frozen=True)
@@ -72,7 +72,7 @@ class TopologyHost:
         arguments = {**arguments_from(self.name, self.variables, command.spec, resolve), **added}
         arguments = with_controller_paths(arguments, self.resolve("topology_directory") or directory)
         request = request_of(arguments, command.spec, check_mode)
-        for warning in short_secrets(command.spec, arguments):
+        for warning in short_secret_warnings(command.spec, arguments):
             Display().warning(warning)
         return request
 
@@ -101,17 +101,17 @@ class Fleet:
         :param together: False leaves every topology to an ordinary task.
         :param node: the option of ``membership_info``.
         """
-        hosts = self._select(together)
+        hosts = self._select_runner_hosts(together)
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as scratch:
             path = Path(scratch, "events")
-            events = EventTailer(path, show)
+            events = EventTailer(path, print_to_stderr)
             added = {"events_file": str(path)} if self._converges else {"node": node}
             requests = {}
             for host, _options in hosts:
                 try:
                     requests[host.name] = host.request(self._command, added, self._task.check_mode, directory)
-                except _INVALID as error:
-                    self._fail(host, error)
+                except _INVALID_VARIABLE_ERRORS as error:
+                    self._mark_host_failed(host, error)
             if not requests:
                 return
             if any(options.loops for _host, options in hosts) and self._converges:
@@ -124,11 +124,11 @@ class Fleet:
             if self._converges and options.has_hook_for(result):
                 self.pending[host.name] = "hooks/run"
 
-    def _select(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
+    def _select_runner_hosts(self, together: bool) -> list[tuple[TopologyHost, RoleOptions]]:
         """Return the hosts that the runner can handle. Mark every other host as failed or pending."""
         for_runner: list[tuple[TopologyHost, RoleOptions]] = []
         for_role: list[tuple[TopologyHost, RoleOptions]] = []
-        for host in self._hosts():
+        for host in self._topology_hosts():
             try:
                 # Ansible checks the ``when`` of an import_playbook only for the first host of a run_once task.
                 if all(map(host.templar.evaluate_conditional, self._task.when)):
@@ -138,8 +138,8 @@ class Fleet:
                         raise ValueError(problem)
                     suits = together and not options.has_task_files and host.suits_runner()
                     (for_runner if suits else for_role).append((host, options))
-            except _INVALID as error:
-                self._fail(host, error)
+            except _INVALID_VARIABLE_ERRORS as error:
+                self._mark_host_failed(host, error)
         if self._converges and for_role and any(options.loops for _host, options in (*for_runner, *for_role)):
             # The role's tasks would not start until the runner's loops are over.
             for_runner, for_role = [], [*for_runner, *for_role]
@@ -152,7 +152,7 @@ class Fleet:
                 self.pending[host.name] = "driver/converge_with_hooks" if self._converges else "driver/inspect"
         return for_runner
 
-    def _hosts(self) -> Iterator[TopologyHost]:
+    def _topology_hosts(self) -> Iterator[TopologyHost]:
         hostvars, play = self._task_vars["hostvars"], self._task.get_play()
         play_variables = {name: value for name, value in self._task_vars.items() if name.startswith("ansible_play_")}
         # hostvars lacks the ``vars`` of an import_playbook.
@@ -168,7 +168,7 @@ class Fleet:
             variables = {**play_variables, **own, "hostvars": hostvars}
             yield TopologyHost(name, variables, self._templar.copy_with_new_env(available_variables=variables))
 
-    def _fail(self, host: TopologyHost, error: Exception) -> None:
+    def _mark_host_failed(self, host: TopologyHost, error: Exception) -> None:
         is_named = repr(host.name) in str(error) or str(error).startswith("topology '")
         message = str(error) if is_named else f"topology {host.name!r}: {error}"
         self.results[host.name] = {"failed": True, "msg": message}

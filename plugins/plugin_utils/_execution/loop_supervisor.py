@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ...module_utils._config.topology import fail_on_of, topology_of
+from ...module_utils._config.topology import parse_fail_on, topology_of
 from ...module_utils._config.values import duration_of
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._module import Request
@@ -85,7 +85,7 @@ def report_failure(events_file: str, topology: str, message: str, is_final: bool
 def _parse_timing_or_none(request: Request) -> LoopTiming | None:
     """Return the loop's timing, or None if an option is invalid."""
     try:
-        fail_on_of(request.params["fail_on"])
+        parse_fail_on(request.params["fail_on"])
         check_rounds(request.params["max_rounds"])
         return parse_loop_timing(topology_of(request.params).source, request.params)
     except ClusterError:

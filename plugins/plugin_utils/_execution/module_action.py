@@ -26,8 +26,8 @@ from ...module_utils._module import Command
 from ...module_utils._results.findings import REPORTED_VARIABLE, without_findings
 from .._inventory.controller_paths import with_controller_paths
 from .._inventory.variables import OWN_VARIABLES_OPTION, check_variables
-from .arguments import arguments_from, request_of, short_secrets
-from .event_tail import EventTailer, show
+from .arguments import arguments_from, request_of, short_secret_warnings
+from .event_tail import EventTailer, print_to_stderr
 from .interruption import is_interrupted, supervising_module
 from .runner import can_stand_in_for, print_debug_log, run_topologies
 
@@ -44,14 +44,14 @@ class ModuleAction(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         variables = task_vars or {}
-        problem = self._problem_in(variables)
+        problem = self._configuration_problem(variables)
         if problem:
             return {"failed": True, "msg": problem}
-        arguments = self._arguments(variables)
+        arguments = self._module_arguments(variables)
         if self._connection.transport == "local":
             directory = self._templar.template(variables.get("topology_directory")) or self._loader.get_basedir()
             arguments = with_controller_paths(arguments, directory)
-        for warning in short_secrets(self.command.spec, arguments):
+        for warning in short_secret_warnings(self.command.spec, arguments):
             Display().warning(warning)
         if is_interrupted():
             topology = arguments.get("topology") or "default"
@@ -61,13 +61,13 @@ class ModuleAction(ActionBase):
             if "events_file" in self.command.spec and self._is_local and not self._task.no_log:
                 path = arguments["events_file"] = arguments.get("events_file") or f"{directory}/events"
                 with suppress(OSError):  # the run reports what is wrong with the path
-                    events = EventTailer(Path(os.path.expandvars(path)).expanduser(), show)
-            result = self._result(arguments, variables, events)
+                    events = EventTailer(Path(os.path.expandvars(path)).expanduser(), print_to_stderr)
+            result = self._run_module(arguments, variables, events)
         if not self._task.no_log:
             print_debug_log(result)
         return result
 
-    def _result(
+    def _run_module(
         self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
     ) -> dict[str, Any]:
         is_reported = "__playbook_step" in variables and "__converge_own_task" in variables
@@ -88,7 +88,7 @@ class ModuleAction(ActionBase):
                 self.module, arguments, task_vars=variables, wrap_async=bool(self._task.async_val)
             )
 
-    def _problem_in(self, variables: Mapping[str, Any]) -> str | None:
+    def _configuration_problem(self, variables: Mapping[str, Any]) -> str | None:
         """Return the error that the inventory found in this host's topology, or an error about misspelt variables.
 
         This is checked here because a separate task would cost time for every topology.
@@ -101,25 +101,25 @@ class ModuleAction(ActionBase):
         subject = f"topology {self._task.args.get('topology') or variables['inventory_hostname']!r}"
         return check_variables(subject, variables, partial(self._templar.template, variables.get(OWN_VARIABLES_OPTION)))
 
-    def _arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+    def _module_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Merge the task's arguments with the host's ``topology_*`` variables.
 
         A task argument replaces the whole variable. Inside the role the variable wins, because arguments there can only
         come from the user's ``module_defaults``.
         """
-        given = dict(self._task.args)
+        task_args = dict(self._task.args)
 
         def from_variables(options: list[str]) -> dict[str, Any]:
             host = variables.get("inventory_hostname", "")
             return arguments_from(host, variables, options, lambda name: self._templar.template(variables[name]))
 
         if variables.get("ansible_role_name") == _ROLE:
-            merged = {**given, **from_variables(list(self.command.spec))}
+            merged = {**task_args, **from_variables(list(self.command.spec))}
             return {**merged, **source_params({**merged, **from_variables(["list_nodes_tasks"])})}
         is_topology = "topology_strategy" in variables or "topologies" in variables.get("group_names", ())
-        if "strategy" in given or not is_topology:
-            return given
-        return {**from_variables([option for option in self.command.spec if option not in given]), **given}
+        if "strategy" in task_args or not is_topology:
+            return task_args
+        return {**from_variables([option for option in self.command.spec if option not in task_args]), **task_args}
 
     @property
     def _is_local(self) -> bool:

@@ -11,8 +11,8 @@ from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER
-from ...module_utils._config.policy_options import POLICY_SPEC, check_protect, policy_of, policy_warnings
-from ...module_utils._config.topology import check_supported, pause_of, watch_of
+from ...module_utils._config.policy_options import POLICY_SPEC, check_protect, parse_policy, policy_warnings
+from ...module_utils._config.topology import check_supported, parse_paused_until, parse_watch_option
 from ...module_utils._drivers.tasks import OPTIONS
 from ...module_utils._model.errors import ClusterError
 from ...module_utils._model.options import Topology
@@ -20,7 +20,7 @@ from ...module_utils._results.findings import without_findings
 from ...module_utils._rules.declared import DeclaredFacts, rules_from_facts
 from ...module_utils._strategies.registry import options_of
 from .._inventory.cluster_file import FACTS_SPEC
-from .._inventory.source_options import PluginError, source_from, validate_options, without_tags
+from .._inventory.source_options import PluginError, validate_options, validate_source, without_tags
 from .task_file_steps import next_step
 
 _OPTIONS_SPEC: dict[str, dict[str, Any]] = {
@@ -47,18 +47,23 @@ def next_step_from_options(
     :raises AnsibleActionFail: an option is invalid, or the log does not fit the run.
     """
     try:
-        source = source_from(topology, {"strategy": strategy, "config": config or {}})
+        source = validate_source(topology, {"strategy": strategy, "config": config or {}})
         validated = validate_options(topology, _OPTIONS_SPEC, options)
         rules = rules_from_facts(DeclaredFacts(**validated.pop("facts")))
         check_supported("task files", OPTIONS, validated)
-        policy = policy_of(validated.pop("policy"), source.config, options_of(source.strategy).may_omit_live_members)
+        policy = parse_policy(validated.pop("policy"), source.config, options_of(source.strategy).may_omit_live_members)
         check_protect(policy.protect)
         unused = tuple(policy_warnings(policy, "task files"))
-        if watch_of(validated.pop("watch") or False):
+        if parse_watch_option(validated.pop("watch") or False):
             unused += ("watch: has no effect with task files, which do not support loops. Set watch to auto.",)
         # Use the default driver, so that membership_pause finds the same state directory for this topology.
         wanted = Topology(
-            source, DEFAULT_DRIVER, {}, policy, paused_until=pause_of(validated.pop("paused_until")), warnings=unused
+            source,
+            DEFAULT_DRIVER,
+            {},
+            policy,
+            paused_until=parse_paused_until(validated.pop("paused_until")),
+            warnings=unused,
         )
         step, warnings = next_step(without_tags(log), wanted, rules, **validated)
     except ClusterError as error:

@@ -18,7 +18,7 @@ from ansible.plugins.loader import vars_loader
 from ansible.template import trust_as_template
 
 from ...module_utils._config.argument_spec import DEFAULT_DRIVER, TOPOLOGY_SPEC
-from ...module_utils._config.topology import check_supported, fail_on_of, watch_of
+from ...module_utils._config.topology import check_supported, parse_fail_on, parse_watch_option
 from ...module_utils._drivers import registry as drivers
 from ...module_utils._drivers import tasks
 from ...module_utils._model.errors import OptionError
@@ -134,9 +134,9 @@ def _check_strategy_and_driver(options: Mapping[str, Any], known: Mapping[str, A
             "config", strategy, strategies.options_of(strategy), _keys_with_values(options.get("config"))
         )
     if known.get("watch") is not None:
-        watch_of(known["watch"])
+        parse_watch_option(known["watch"])
     fail_on = known.get("fail_on") or ()
-    fail_on_of([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
+    parse_fail_on([fail_on] if isinstance(fail_on, str) else [word for word in fail_on if word])
     if any(options.get(key) for key in _TASK_FILE_OPTIONS):
         check_supported("task files", tasks.OPTIONS, known)
     elif any(options.get(key) for key in _DRIVER_OPTIONS):

@@ -14,7 +14,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.utils.display import Display
 
 from ...module_utils._config.argument_spec import DISCOVERY_SPEC
-from ...module_utils._config.topology import source_of
+from ...module_utils._config.topology import parse_source
 from ...module_utils._io.secrets import mask
 from ...module_utils._kubernetes.auth import api_server_key
 from ...module_utils._model.errors import ClusterError, OptionError
@@ -53,17 +53,17 @@ def validate_options(topology: str, spec: Spec, params: Mapping[str, Any]) -> di
     return valid
 
 
-def source_from(topology: str, params: Mapping[str, Any]) -> Source:
+def validate_source(topology: str, params: Mapping[str, Any]) -> Source:
     """Validate a topology's discovery options and return its source.
 
     :param params: ``strategy`` and ``config``, with templates resolved.
     :raises PluginError: an option is unknown, missing or invalid.
     """
     valid = validate_options(topology, DISCOVERY_SPEC, {**params, "topology": topology})
-    return _call_with_masked_errors(topology, params, lambda: source_of(valid))
+    return _call_with_masked_errors(topology, params, lambda: parse_source(valid))
 
 
-def discovery_from(source: Source) -> Discovery:
+def run_discovery(source: Source) -> Discovery:
     """Query the source and return the discovery.
 
     :raises PluginError: the discovery failed.
@@ -116,7 +116,7 @@ def without_secrets(params: Mapping[str, Any]) -> dict[str, Any]:
     return {"strategy": params.get("strategy"), "config": config}
 
 
-def digest_of(topology: str, params: Mapping[str, Any]) -> str:
+def source_cache_digest(topology: str, params: Mapping[str, Any]) -> str:
     """Return a hash of all settings that affect the discovery, for use as a cache key.
 
     :param params: ``strategy`` and ``config``, with templates resolved and secrets removed.

@@ -14,9 +14,9 @@ from typing import Any
 import yaml
 
 from ...module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ...module_utils._config.topology import AUTO, watch_of
+from ...module_utils._config.topology import AUTO, parse_watch_option
 from ...module_utils._config.values import list_of
-from ...module_utils._kubernetes.resources import RESOURCES, is_label
+from ...module_utils._kubernetes.resources import RESOURCES, is_dns_label
 from ...module_utils._model.errors import OptionError
 from ...module_utils._strategies import registry as strategies
 from .._inventory.cluster_file import check_keys, check_name
@@ -75,7 +75,7 @@ def check_roles(roles: Any) -> Roles:
     if not isinstance(roles, Mapping):
         raise PluginError("schedule_kubernetes_roles: must map each namespace to a list of rules")
     for namespace, rules in roles.items():
-        if not is_label(namespace):
+        if not is_dns_label(namespace):
             raise PluginError(f"schedule_kubernetes_roles: {namespace!r} is not a valid namespace name")
         if not isinstance(rules, list) or not rules or not all(isinstance(rule, Mapping) for rule in rules):
             raise PluginError(
@@ -165,7 +165,7 @@ def _service_account_namespaces(subject: str, options: Mapping[str, Any], own: s
     for namespace in names:
         if _is_template(namespace):
             raise _template_error(subject, f"config.{option}")
-        if not is_label(namespace):
+        if not is_dns_label(namespace):
             raise PluginError(f"{subject}: config.{option}: {namespace!r} is not a valid namespace name")
     return list(dict.fromkeys(names))
 
@@ -193,9 +193,9 @@ def _required_permissions(
 def _may_watch(subject: str, for_all: bool | str, own: Any) -> bool:
     """Whether a topology may watch its source, given the schedule's setting ``for_all`` and its ``own``."""
     try:
-        watch = watch_of(for_all)
+        watch = parse_watch_option(for_all)
         if watch is None and own is not None and not _is_template(own):
-            watch = watch_of(own)
+            watch = parse_watch_option(own)
     except OptionError as error:
         raise PluginError(f"{subject}: watch: {error.problem}") from None
     return watch is not False

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 from tests.benchmarks.findings import Finding, time_alternately
@@ -21,7 +21,7 @@ _DIG = "dig +tcp"
 
 
 def strategy(name: str, config: Mapping[str, Any], count: int) -> None:
-    discovery = discover(source_of({"topology": "chat", "strategy": name, "config": {"query": _NAME, **config}}))
+    discovery = discover(parse_source({"topology": "chat", "strategy": name, "config": {"query": _NAME, **config}}))
     assert discovery.status == "complete", discovery
     assert len(discovery.nodes) == count
 

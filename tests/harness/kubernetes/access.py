@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import auth
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods import Pod
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.port_forward import ApiServer, PortForward
@@ -43,7 +43,7 @@ def clear_environment(monkeypatch: pytest.MonkeyPatch, home: Path) -> None:
 
 
 def discover_pods(**config: Any) -> Discovery:
-    return discover(source_of(_params(config)))
+    return discover(parse_source(_params(config)))
 
 
 def namespaces(discovery: Discovery) -> set[str]:
@@ -82,7 +82,7 @@ def by_watch(**config: Any) -> str:
 
 def by_port_forward(**config: Any) -> str:
     """Open a port-forward to pod ``prod/chat-0``, and return its error message or an empty string."""
-    source = source_of(_params(config))
+    source = parse_source(_params(config))
 
     async def forward() -> None:
         deadline = asyncio.get_running_loop().time() + WAIT_TIMEOUT

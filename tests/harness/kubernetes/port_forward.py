@@ -19,7 +19,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, TypeVar
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.node_transports import (
     PortForwardTransport,
 )
@@ -93,11 +93,11 @@ def config(api: KubeDouble, **more: Any) -> dict[str, Any]:
     given = {"node_basename": "chat", **api.auth, **more}
     if "namespaces" not in given:
         given.setdefault("namespace", api.namespace)
-    return dict(source_of({"topology": "t", "strategy": "kubernetes", "config": given}).config)
+    return dict(parse_source({"topology": "t", "strategy": "kubernetes", "config": given}).config)
 
 
 def make_transport(api: KubeDouble, **more: Any) -> PortForwardTransport:
-    source = source_of({"topology": "t", "strategy": "kubernetes", "config": config(api, **more)})
+    source = parse_source({"topology": "t", "strategy": "kubernetes", "config": config(api, **more)})
     return PortForwardTransport(source)
 
 

@@ -25,7 +25,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes import watch as kubernetes_watch
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import watch
 
@@ -92,7 +92,7 @@ class WatchRecord:
 def watching(params: Mapping[str, Any]) -> Iterator[WatchRecord]:
     """Watch a source in a background thread. ``params`` has a topology's ``strategy`` and ``config``."""
     record = WatchRecord()
-    source = source_of({"topology": "t", **params})
+    source = parse_source({"topology": "t", **params})
     started = threading.Event()
 
     async def main() -> None:

@@ -25,7 +25,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import ClusterError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
@@ -223,7 +223,7 @@ def is_open(port: int, address: str = GROUP) -> bool:
 def discovery_result(params: Mapping[str, Any]) -> dict[str, Any]:
     """Run a discovery, and return its result or its error as plain data."""
     try:
-        found = discover(source_of(params))
+        found = discover(parse_source(params))
     except ClusterError as error:
         return {"error": str(error)}
     return {

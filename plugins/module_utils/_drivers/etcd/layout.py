@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import AbstractSet, Any, Callable, Iterable, Mapping, NamedTuple, Optional, Sequence
 
 from ..._model.addresses import canonical, normalize_host
-from ..._model.endpoints import HTTP, HTTPS, Endpoint, port_of, try_parse_endpoint
+from ..._model.endpoints import HTTP, HTTPS, Endpoint, parse_port, try_parse_endpoint
 from ..._model.nodes import Node
 from ..common.member_lists import Member, NodePorts, host_of, hosts_and_ports_in, hosts_in, ports_in
 from .ports import CLIENT_PORT, PEER_PORT, peer_addresses_of
@@ -141,7 +141,7 @@ class Layout:
     def _client_port(self, node: Node) -> Optional[int]:
         """Return the port in the node's client URL, or None unless the source gives the node a port of its own."""
         port = None if self.config["client_port"] else node.known_port
-        return port_of(port - self.http_port.http + self.http_port.grpc) if port and self.http_port else port
+        return parse_port(port - self.http_port.http + self.http_port.grpc) if port and self.http_port else port
 
     def _peer_port(self, node: Node) -> Optional[int]:
         """Return the configured peer port, or the one that is as far from the client port as on all members."""
@@ -152,7 +152,7 @@ class Layout:
         distances = {
             peer - own for one in self.members for peer in ports_in(one.peers) for own in ports_in(one.clients)
         }
-        return port_of(client + distances.pop()) if len(distances) == 1 else None
+        return parse_port(client + distances.pop()) if len(distances) == 1 else None
 
     def _url_host(self, node: Node, urls_of: Callable[[Member], Sequence[str]]) -> str:
         """Return the host for a node's URL: its name if the members are registered by name, and else its address.

@@ -17,7 +17,7 @@ from ..._model.plan import PRUNE, Action
 from ..base import OutcomeCallback, report_problems
 from ..common.atomic import run_with_final_step
 from ..common.polling import poll_until, poll_until_stable
-from .commands import Template
+from .commands import CommandTemplate
 from .members import POLL_INTERVAL, ExecMembers
 
 _CONNECT_TIMEOUT = 5.0
@@ -34,7 +34,7 @@ _UNRESPONSIVE_MESSAGE = "nothing was done: {} stopped responding"
 
 
 class ExecConnector:
-    def __init__(self, members: ExecMembers, connect: Template) -> None:
+    def __init__(self, members: ExecMembers, connect: CommandTemplate) -> None:
         self._members = members
         self._connect = connect
 
@@ -78,7 +78,7 @@ class ExecPruner:
     :param only_dead: a live node must not be pruned.
     """
 
-    def __init__(self, members: ExecMembers, disconnect: Template, spreads: bool, only_dead: bool) -> None:
+    def __init__(self, members: ExecMembers, disconnect: CommandTemplate, spreads: bool, only_dead: bool) -> None:
         self._members = members
         self._disconnect = disconnect
         self._spreads = spreads

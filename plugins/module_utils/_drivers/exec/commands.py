@@ -28,7 +28,7 @@ TemplateWord = Tuple[Tuple[str, Optional[str]], ...]
 
 
 @dataclass(frozen=True)
-class Template:
+class CommandTemplate:
     """A ``list_nodes``, ``connect`` or ``disconnect`` command whose placeholders are not filled in yet."""
 
     option: str
@@ -63,7 +63,7 @@ class Template:
         return literal + value
 
 
-def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Sequence[str]) -> Template:
+def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Sequence[str]) -> CommandTemplate:
     """Parse a command.
 
     :param placeholders: the names that the command may use.
@@ -80,7 +80,7 @@ def parse_template(option: str, value: Optional[Sequence[Any]], placeholders: Se
         if any(map(str.isspace, program)):
             hint = "write the command as a list of arguments, such as ['serf', 'members']"
         raise OptionError(f"{option}[0]", f"no program {program.split()[0]!r} exists where the module runs: {hint}")
-    return Template(option, program, words)
+    return CommandTemplate(option, program, words)
 
 
 def _parse_word(option: str, word: Any, placeholders: Sequence[str]) -> TemplateWord:

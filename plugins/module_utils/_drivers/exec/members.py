@@ -21,8 +21,8 @@ from ..._model.options import Topology
 from ..._model.plan import Action
 from ..base import NOT_QUERIED, max_undesired_queries
 from ..common.atomic import atomic, run_concurrently
-from .commands import OBSERVER, Template, parse_template
-from .output import ListedNames, parser_for
+from .commands import OBSERVER, CommandTemplate, parse_template
+from .output import ListedNames, build_output_parser
 
 COMMAND, OUTPUT = "command", "output"
 """The phases in which reading a member can fail before its names are compared."""
@@ -41,7 +41,7 @@ class ExecMembers:
     def __init__(self, topology: Topology) -> None:
         config = topology.driver_config
         self._list_nodes = parse_template("list_nodes", topology.list_nodes, OBSERVER)
-        self._read = parser_for(config)
+        self._read = build_output_parser(config)
         self._timeout: float = config["timeout"]
         self._parallel: int = config["parallel"]
         self._addresses: dict[str, Optional[str]] = {}
@@ -66,7 +66,7 @@ class ExecMembers:
         self._ports.update((node.name, str(node.port)) for node in desired if node.port)
         names = frozenset(node.name for node in desired)
         limit = max_undesired_queries(len(desired))
-        listings = await self._listings(names)
+        listings = await self._read_member_lists(names)
         if lists_only_foreign_names(listings, names) and not await self._is_listed(
             names, _listed_names(listings)[:limit]
         ):
@@ -76,15 +76,15 @@ class ExecMembers:
         listings = self._exclude_renamed(listings, names)
         undesired = [name for name in _listed_names(listings) if name not in names and in_scope(name)]
         self._unreachable.update((name, NOT_QUERIED) for name in undesired[limit:])
-        listings.update(await self._listings(undesired[:limit]))
+        listings.update(await self._read_member_lists(undesired[:limit]))
         self._observed = frozenset(listings)
         relevant = names.union(undesired)
         unreachable = {name: reason for name, reason in self._unreachable.items() if name in relevant}
-        return Observation({name: _view(name, listing) for name, listing in listings.items()}, unreachable)
+        return Observation({name: _build_view(name, listing) for name, listing in listings.items()}, unreachable)
 
     async def views(self, names: Iterable[str]) -> dict[str, View]:
         """Return the current views of the members that respond."""
-        return {name: _view(name, listing) for name, listing in (await self._listings(names)).items()}
+        return {name: _build_view(name, listing) for name, listing in (await self._read_member_lists(names)).items()}
 
     @property
     def observed(self) -> frozenset[str]:
@@ -103,49 +103,49 @@ class ExecMembers:
         """Return True if an undesired name may belong to a node that discovery lists under another name."""
         return name in self._possible_aliases
 
-    async def run(self, template: Template, observer: str, node: Optional[str] = None) -> bytes:
+    async def run(self, template: CommandTemplate, observer: str, node: Optional[str] = None) -> bytes:
         """Run one of the topology's commands.
 
         :raises UnreachableError: a placeholder has no value, or the command failed.
         """
         values = {
             "observer": observer,
-            "observer_address": self._address(observer),
+            "observer_address": self._node_address(observer),
             "observer_port": self._ports.get(observer),
         }
         if node is not None:
-            values.update(node=node, node_address=self._address(node), node_port=self._ports.get(node))
+            values.update(node=node, node_address=self._node_address(node), node_port=self._ports.get(node))
         return await process.run(template.label, template.fill(values), self._timeout)
 
     async def run_each(
-        self, template: Template, actions: Sequence[Action], problems: dict[Action, Optional[str]]
+        self, template: CommandTemplate, actions: Sequence[Action], problems: dict[Action, Optional[str]]
     ) -> None:
         """Run a command for each action. After an interruption, running commands finish and no new command starts.
 
         :param problems: receives for each finished command why it failed, or None. Only the views prove an effect.
         """
 
-        async def one(action: Action) -> None:
+        async def run_for_action(action: Action) -> None:
             try:
                 await self.run(template, str(action.observer), action.node)
                 problems[action] = None
             except UnreachableError as error:
                 problems[action] = error.reason
 
-        await self._run_limited(partial(atomic, partial(one, action)) for action in actions)
+        await self._run_limited(partial(atomic, partial(run_for_action, action)) for action in actions)
 
     async def _run_limited(self, starts: Iterable[Callable[[], Awaitable[T]]]) -> list[T]:
         """Run coroutines concurrently, as many at a time as the option ``parallel`` allows."""
         slots = asyncio.Semaphore(self._parallel)
 
-        async def one(start: Callable[[], Awaitable[T]]) -> T:
+        async def run_in_slot(start: Callable[[], Awaitable[T]]) -> T:
             async with slots:
                 return await start()
 
-        return await run_concurrently(partial(one, start) for start in starts)
+        return await run_concurrently(partial(run_in_slot, start) for start in starts)
 
     async def _is_listed(self, names: frozenset[str], observers: Iterable[str]) -> bool:
-        listings = await self._listings(observers)
+        listings = await self._read_member_lists(observers)
         return any(not listing.names.isdisjoint(names) for listing in listings.values())
 
     def _exclude_renamed(self, listings: dict[str, ListedNames], desired: frozenset[str]) -> dict[str, ListedNames]:
@@ -155,12 +155,12 @@ class ExecMembers:
         self._possible_aliases = self._possible_aliases.union(*renamed.values())
         return {name: listing for name, listing in listings.items() if name not in renamed}
 
-    async def _listings(self, names: Iterable[str]) -> dict[str, ListedNames]:
+    async def _read_member_lists(self, names: Iterable[str]) -> dict[str, ListedNames]:
         to_query = sorted(name for name in names if name not in self._unreachable or name in self._answered)
-        found = await self._run_limited(partial(self._listing, name) for name in to_query)
-        return {name: listing for name, listing in zip(to_query, found) if listing}
+        results = await self._run_limited(partial(self._read_member_list, name) for name in to_query)
+        return {name: listing for name, listing in zip(to_query, results) if listing}
 
-    async def _listing(self, name: str) -> Optional[ListedNames]:
+    async def _read_member_list(self, name: str) -> Optional[ListedNames]:
         phase = COMMAND
         try:
             printed = await self.run(self._list_nodes, name)
@@ -173,13 +173,13 @@ class ExecMembers:
         self._answered.add(name)
         return listing
 
-    def _address(self, name: str) -> Optional[str]:
+    def _node_address(self, name: str) -> Optional[str]:
         """Return the address from discovery, or else the host in the name if that is an IP address."""
         host = name.rpartition("@")[2]
         return self._addresses.get(name) or (host if _is_ip(host) else None)
 
 
-def _view(observer: str, listing: ListedNames) -> View:
+def _build_view(observer: str, listing: ListedNames) -> View:
     peers, down = listing.names - {observer}, listing.down - {observer}
     return View(observer, peers, peers - down - listing.unsettled if listing.unsettled else None, down)
 

@@ -34,7 +34,7 @@ OutputParser = Callable[[bytes], ListedNames]
 """A parser for the output of ``list_nodes``. It raises UnreachableError if the output is invalid."""
 
 
-def parser_for(driver_config: Mapping[str, Any]) -> OutputParser:
+def build_output_parser(driver_config: Mapping[str, Any]) -> OutputParser:
     """Return the parser for the output of ``list_nodes`` that the options describe.
 
     :raises OptionError: the options conflict, or a JMESPath expression is invalid.
@@ -65,22 +65,22 @@ def _read_json(output: bytes, searches: Mapping[str, Any]) -> ListedNames:
         raise UnreachableError(f"list_nodes printed invalid JSON: {error.msg} in line {error.lineno}") from None
     except (ValueError, RecursionError):
         raise UnreachableError("list_nodes printed JSON with numbers too long or nested too deeply") from None
-    found = {option: _search_names(option, search, document) for option, search in searches.items()}
-    down, unsettled = (found.get(option, frozenset()) for option in ("down_path", "unsettled_path"))
-    return ListedNames(found["path"] | down | unsettled, down, unsettled)
+    names = {option: _search_names(option, search, document) for option, search in searches.items()}
+    down, unsettled = (names.get(option, frozenset()) for option in ("down_path", "unsettled_path"))
+    return ListedNames(names["path"] | down | unsettled, down, unsettled)
 
 
 def _search_names(option: str, search: Any, document: Any) -> frozenset[str]:
     try:
-        found = search.search(document)
+        matches = search.search(document)
     except (ValueError, TypeError, RecursionError) as error:  # JMESPath's own errors are ValueErrors
         problem = _first_line_of(error)
         raise UnreachableError(f"driver_config.{option} failed on the output of list_nodes: {problem}") from None
-    if found is None:
+    if matches is None:
         raise UnreachableError(f"driver_config.{option} finds nothing in the output of list_nodes")
-    if not isinstance(found, list):
+    if not isinstance(matches, list):
         raise UnreachableError(f"driver_config.{option} does not match a list of strings in the output of list_nodes")
-    return _validate_names(found)
+    return _validate_names(matches)
 
 
 def _validate_names(names: Iterable[Any]) -> frozenset[str]:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import Any, Iterable, Mapping, Optional, Sequence
 
-from ..._model.addresses import canonical, ip_of, why_unusable
+from ..._model.addresses import canonical, parse_ip, why_unusable
 from ..._model.errors import OptionError
 from ..._model.names import check_node_name, why_not_a_host
 from ..._model.nodes import Discovery, Node
@@ -71,6 +71,6 @@ def _why_not_an_address(address: str) -> Optional[str]:
     if any(character.isspace() or character in "/@{" for character in address):
         return "is not a host, host:port or URL"
     if canonical(address):
-        return f"{address} is not a unicast address that can be reached" if why_unusable(ip_of(address)) else None
+        return f"{address} is not a unicast address that can be reached" if why_unusable(parse_ip(address)) else None
     problem = why_not_a_host(address)
     return f"{address!r} {problem}" if problem else None

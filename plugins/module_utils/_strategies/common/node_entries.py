@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Mapping, Optional
 
 from ..._model.addresses import normalize_address, normalize_host
-from ..._model.endpoints import Endpoint, has_credentials, parse_endpoint, port_of, try_parse_endpoint
+from ..._model.endpoints import Endpoint, has_credentials, parse_endpoint, parse_port, try_parse_endpoint
 from ..._model.errors import OptionError
 from ..._model.names import check_name, has_port
 from ..._model.nodes import NODE_STATES, READY, Node
@@ -102,9 +102,9 @@ def _with_port(option: str, node: Node, port: Optional[int]) -> Node:
 
 
 def _port(option: str, given: Mapping[str, Any], key: str) -> Optional[int]:
-    if key in given and port_of(given[key]) is None:
+    if key in given and parse_port(given[key]) is None:
         raise OptionError(f"{option}.{key}", "is not a number from 1 to 65535")
-    return port_of(given.get(key))
+    return parse_port(given.get(key))
 
 
 def name_key(name: str) -> str:

@@ -17,7 +17,7 @@ from ..._model.addresses import normalize_host
 from .resolver import QueryResult
 
 
-def service_of(query: str) -> Optional[str]:
+def service_from_dns_name(query: str) -> Optional[str]:
     """Extract the Service name from ``[_<port>._<protocol>.]<service>.<namespace>.svc.<zone>``, or return None."""
     labels = normalize_host(query).split(".")
     while labels and labels[0].startswith("_"):

@@ -9,7 +9,7 @@ import re
 from typing import Any, Mapping, Optional
 
 from ..._model.addresses import normalize_address
-from ..._model.endpoints import parse_endpoint, port_of
+from ..._model.endpoints import parse_endpoint, parse_port
 from ..._model.errors import OptionError
 from ..._model.nodes import NODE_STATES, NOT_READY, Discovery
 from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
@@ -128,7 +128,7 @@ class _Host:
         return _HOST_NAME
 
     def _port(self, variable: Optional[str]) -> Optional[int]:
-        port = port_of(self._text(variable)) if variable else None
+        port = parse_port(self._text(variable)) if variable else None
         if variable and port is None:
             raise ValueError(f"{variable} is not a port from 1 to 65535")
         return port

@@ -76,7 +76,7 @@ class PageContent:
         self.problems.setdefault(what, []).append(where)
 
 
-def services_of(page_contents: Iterable[PageContent]) -> dict[tuple[str, str], bool]:
+def merge_services(page_contents: Iterable[PageContent]) -> dict[tuple[str, str], bool]:
     """Combine ``PageContent.services`` of all pages."""
     services: dict[tuple[str, str], bool] = {}
     for page_content in page_contents:
@@ -85,7 +85,7 @@ def services_of(page_contents: Iterable[PageContent]) -> dict[tuple[str, str], b
     return services
 
 
-def merge(page_contents: Sequence[PageContent]) -> tuple[list[Node], list[str]]:
+def merge_pages(page_contents: Sequence[PageContent]) -> tuple[list[Node], list[str]]:
     """Merge the parsed pages. Return one node per pod, sorted by name, and a message for each problem."""
     merged = PageContent()
     for page_content in page_contents:
@@ -212,7 +212,7 @@ def _report_nameless(page_contents: Sequence[PageContent], listed: Sequence[Endp
 
 def _report_fqdn_slices(page_contents: Sequence[PageContent], merged: PageContent) -> None:
     """Report EndpointSlices of addressType FQDN that may contain instances of this topology."""
-    services = services_of(page_contents)
+    services = merge_services(page_contents)
     for page_content in page_contents:
         for one in page_content.names:
             if one.selected or services.get(one.service):

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Callable, Iterable, Mapping, Optional
 
 from ..._model.addresses import canonical
-from ..._model.endpoints import port_of
+from ..._model.endpoints import parse_port
 from ..._model.errors import OptionError
 from ..._model.names import check_name, is_basename
 from ..._model.nodes import NOT_READY, READY, TERMINATING, Node
@@ -33,7 +33,7 @@ class NamingError(Exception):
 
 
 @dataclass(frozen=True)
-class Naming:
+class NodeNamingRules:
     """The rules for naming nodes, compatible with libcluster.
 
     ``service_name``: None to use each object's own Service. ``selects``: the topology selects specific Services.
@@ -50,7 +50,7 @@ class Naming:
     label_problem: Optional[str] = None
     port_name: Optional[str] = None
 
-    def of(self, labels: Mapping[str, Any]) -> Naming:
+    def of(self, labels: Mapping[str, Any]) -> NodeNamingRules:
         """Return the naming rules for one object, with the basename taken from its labels if so configured."""
         if not self.label:
             return self
@@ -65,7 +65,7 @@ class Naming:
         if not isinstance(ports, list):
             return None
         numbers = {
-            port_of(port.get(key))
+            parse_port(port.get(key))
             for port in ports
             if isinstance(port, dict) and port.get("protocol") in (None, "TCP")
             if not self.port_name or port.get("name") == self.port_name
@@ -112,7 +112,7 @@ class Naming:
             raise NamingError(error.problem) from None
 
 
-def parse(lookup: str, items: Iterable[Any], naming: Naming) -> PageContent:
+def parse_page(lookup: str, items: Iterable[Any], naming: NodeNamingRules) -> PageContent:
     """Parse the items of one list page into endpoints and problems."""
     page_content = PageContent()
     read = _READERS[lookup]
@@ -138,7 +138,7 @@ def describe_object(item: Any) -> str:
     return f"{metadata.get('namespace')}/{metadata.get('name')}"[:200]
 
 
-def _read_pod(pod: Any, naming: Naming, page_content: PageContent) -> None:
+def _read_pod(pod: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata, spec, status = pod["metadata"], pod.get("spec") or {}, pod.get("status") or {}
     ip = status.get("podIP")
     if status.get("phase") in GONE_PHASES or (naming.needs_ip and not ip):
@@ -175,7 +175,7 @@ def _container_ports(spec: Mapping[str, Any]) -> list[Any]:
         return []
 
 
-def _read_slice(slice_: Any, naming: Naming, page_content: PageContent) -> None:
+def _read_slice(slice_: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata = slice_["metadata"]
     _check_capacity(metadata, page_content)
     namespace, labels = metadata["namespace"], metadata.get("labels") or {}
@@ -218,7 +218,7 @@ def _read_slice(slice_: Any, naming: Naming, page_content: PageContent) -> None:
             page_content.problem("an endpoint is malformed", describe_object(slice_))
 
 
-def _read_endpoints(endpoints: Any, naming: Naming, page_content: PageContent) -> None:
+def _read_endpoints(endpoints: Any, naming: NodeNamingRules, page_content: PageContent) -> None:
     metadata = endpoints["metadata"]
     _check_capacity(metadata, page_content)
     namespace, service = metadata["namespace"], metadata["name"]
@@ -270,7 +270,7 @@ def _note_service(page_content: PageContent, namespace: str, name: str, has_addr
 
 def _add_address(
     page_content: PageContent,
-    naming: Naming,
+    naming: NodeNamingRules,
     ip: Any,
     attributes: dict[str, Any],
     target: Mapping[str, Any],
@@ -287,7 +287,7 @@ def _add_address(
 
 def _add_endpoint(
     page_content: PageContent,
-    naming: Naming,
+    naming: NodeNamingRules,
     address: str,
     attributes: dict[str, Any],
     target: Mapping[str, Any],
@@ -321,7 +321,7 @@ def _check_capacity(metadata: Mapping[str, Any], page_content: PageContent) -> N
         )
 
 
-_READERS: Mapping[str, Callable[[Any, Naming, PageContent], None]] = {
+_READERS: Mapping[str, Callable[[Any, NodeNamingRules, PageContent], None]] = {
     "endpoint_slices": _read_slice,
     "endpoints": _read_endpoints,
     "pods": _read_pod,

@@ -18,7 +18,7 @@ from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
 from ..._model.addresses import canonical
 from ..._model.errors import ClusterError, DiscoveryError
 from ..._model.nodes import Discovery
-from .parse import GONE_PHASES, MALFORMED_OBJECT_ERRORS, Naming, NamingError, describe_object, is_ready
+from .parse import GONE_PHASES, MALFORMED_OBJECT_ERRORS, NamingError, NodeNamingRules, describe_object, is_ready
 
 _FORBIDDEN = 403
 _MAX_SUGGESTIONS = 3
@@ -76,7 +76,7 @@ class ApiReader(NamedTuple):
 
 
 def unlisted_live_pods(
-    reader: ApiReader, naming: Naming, services: Sequence[tuple[str, str]], listed: Discovery
+    reader: ApiReader, naming: NodeNamingRules, services: Sequence[tuple[str, str]], listed: Discovery
 ) -> frozenset[str]:
     """Cross-check a discovery against the pods, and return the node names of live pods that it does not list.
 
@@ -103,7 +103,7 @@ def unlisted_live_pods(
     return frozenset(names) - listed.names
 
 
-def _running_names(naming: Naming, service: Service, pods: Iterable[Any]) -> Iterator[str]:
+def _running_names(naming: NodeNamingRules, service: Service, pods: Iterable[Any]) -> Iterator[str]:
     """Yield the node names that this Service's slices would give its live pods.
 
     Pods that are already listed are included: a pod listed under one of its addresses may be a member under the name of

@@ -12,17 +12,17 @@ from dataclasses import replace
 from typing import Any, Callable, Mapping, Optional, Sequence
 
 from ..._io.threads import to_thread
-from ..._kubernetes.auth import ApiConnection, connect
+from ..._kubernetes.auth import ApiConnection, build_api_connection
 from ..._kubernetes.list_requests import ApiError, ListRequest, list_all
-from ..._kubernetes.resources import is_label
+from ..._kubernetes.resources import is_dns_label
 from ..._kubernetes.shared_watches import watch_list
 from ..._kubernetes.stream import Backoff
 from ..._kubernetes.watch import WatchErrorReporter, until_one_fails
 from ..._model.errors import DiscoveryError, OptionError
 from ..._model.nodes import Discovery
 from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, count, seconds
-from .merge import PageContent, merge, services_of
-from .parse import Naming, parse
+from .merge import PageContent, merge_pages, merge_services
+from .parse import NodeNamingRules, parse_page
 from .services import ApiReader, service_suggestion, unlisted_live_pods
 
 _LABEL_KEY = re.compile(r"([a-z0-9.-]{1,253}/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?")
@@ -107,7 +107,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises MissingLibraryError: the kubernetes client is not installed.
     """
     _check_names(config)
-    reader = ApiReader(connect(config), config)
+    reader = ApiReader(build_api_connection(config), config)
     page_contents: list[PageContent] = []
     failures: list[str] = []
     namespaces = reader.connection.namespaces(config)
@@ -123,7 +123,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
                 break
     if not page_contents:
         raise DiscoveryError("; ".join(failures))
-    nodes, problems = merge(page_contents)
+    nodes, problems = merge_pages(page_contents)
     reasons = [*failures, *problems]
     lacking = [node.name for node in nodes if not node.port] if config.get("port_name") else []
     if lacking:
@@ -131,34 +131,40 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         reasons.append(f"config.port_name: no single TCP port is named {config['port_name']!r}: {lacking[0]}{more}")
     if reasons:
         return Discovery.partial(nodes, reasons)
-    found = Discovery.complete(nodes)
-    return _cross_checked(reader, found, page_contents) if attempt and config["lookup"] != "pods" else found
+    discovery = Discovery.complete(nodes)
+    return (
+        _cross_check_with_pods(reader, discovery, page_contents)
+        if attempt and config["lookup"] != "pods"
+        else discovery
+    )
 
 
-def _cross_checked(reader: ApiReader, found: Discovery, page_contents: Sequence[PageContent]) -> Discovery:
+def _cross_check_with_pods(reader: ApiReader, discovery: Discovery, page_contents: Sequence[PageContent]) -> Discovery:
     try:
-        running = unlisted_live_pods(reader, _naming(reader.config), list(services_of(page_contents)), found)
+        running = unlisted_live_pods(
+            reader, _naming_rules(reader.config), list(merge_services(page_contents)), discovery
+        )
     except DiscoveryError as error:
-        return Discovery.partial(found.nodes, [f"could not cross-check the Services' pods before a prune: {error}"])
-    return replace(found, still_running=running)
+        return Discovery.partial(discovery.nodes, [f"could not cross-check the Services' pods before a prune: {error}"])
+    return replace(discovery, still_running=running)
 
 
 def _check_names(config: Mapping[str, Any]) -> None:
     for option in ("namespace", "service_name"):
-        if config[option] and not is_label(config[option]):
+        if config[option] and not is_dns_label(config[option]):
             raise OptionError(f"config.{option}", f"{config[option]!r} is not a valid Kubernetes name")
     for namespace in config["namespaces"] or ():
-        if not is_label(namespace):
+        if not is_dns_label(namespace):
             raise OptionError("config.namespaces", f"{namespace!r} is not a valid Kubernetes name")
     if not _DOMAIN.fullmatch(config["cluster_domain"]):
         raise OptionError("config.cluster_domain", f"{config['cluster_domain']!r} is not a domain name")
 
 
-def _naming(config: Mapping[str, Any]) -> Naming:
+def _naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
     service = config["service_name"]
     selects = bool(service or config["selector"])
     basename, label = config["node_basename"], config["node_basename_label"]
-    return Naming(
+    return NodeNamingRules(
         basename, config["mode"], config["cluster_domain"], service, selects, label, port_name=config.get("port_name")
     )
 
@@ -168,9 +174,9 @@ def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
     :raises DiscoveryError: it cannot be read, or there is nothing that is selected.
     """
     connection, config = reader
-    lookup, naming = config["lookup"], _naming(config)
-    listing = _listing(config, namespace)
-    page_contents = list_all(connection, config, listing, lambda items: parse(lookup, items, naming))
+    lookup, naming = config["lookup"], _naming_rules(config)
+    listing = _list_request(config, namespace)
+    page_contents = list_all(connection, config, listing, lambda items: parse_page(lookup, items, naming))
     if lookup != "pods" and not any(page_content.objects for page_content in page_contents):
         raise DiscoveryError(_empty_namespace_reason(reader, namespace, listing.resource.plural))
     return page_contents
@@ -195,7 +201,7 @@ def _empty_namespace_reason(reader: ApiReader, namespace: str, plural: str) -> s
     return f"namespace {namespace!r} has no {plural}{which}; check the namespace's name and that the Service exists"
 
 
-def _listing(config: Mapping[str, Any], namespace: str) -> ListRequest:
+def _list_request(config: Mapping[str, Any], namespace: str) -> ListRequest:
     lookup, service = config["lookup"], config["service_name"]
     label_selector, field_selector = config["selector"], config["field_selector"]
     if service and lookup == "endpoint_slices":
@@ -214,7 +220,7 @@ async def watch(config: Mapping[str, Any], changed: Callable[[], None], on_messa
     _check_names(config)
     reporter = WatchErrorReporter(on_message)
     connection = await _connect_with_retries(config, reporter)
-    listings = [replace(_listing(config, namespace), page_size=1) for namespace in connection.namespaces(config)]
+    listings = [replace(_list_request(config, namespace), page_size=1) for namespace in connection.namespaces(config)]
     await until_one_fails(watch_list(config, listing, changed, reporter) for listing in listings)
 
 
@@ -222,7 +228,7 @@ async def _connect_with_retries(config: Mapping[str, Any], reporter: WatchErrorR
     backoff = Backoff(random.SystemRandom().random)
     while True:
         try:
-            connection = await to_thread(lambda: connect(config))
+            connection = await to_thread(lambda: build_api_connection(config))
         except DiscoveryError as error:
             reporter.report_error("watch", error)
             await asyncio.sleep(backoff.delay())

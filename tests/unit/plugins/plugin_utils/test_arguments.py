@@ -15,7 +15,10 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.results import ModuleResult
 from ansible_collections.selfheal.cluster.plugins.module_utils._module import Command, Request
-from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import request_of, short_secrets
+from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.arguments import (
+    request_of,
+    short_secret_warnings,
+)
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._execution.runner import can_stand_in_for, run_command
 
 SECRET = "True"
@@ -37,10 +40,10 @@ def test_only_a_short_secret_causes_a_warning() -> None:
         "driver_config": {"type": "dict", "options": {"cookie": {"no_log": True}}},
     }
     given = {"topology": "chat", "config": {"api_key": "abcdef", "query": "x"}, "driver_config": {"cookie": "abcde"}}
-    (warning,) = short_secrets(spec, given)
+    (warning,) = short_secret_warnings(spec, given)
     assert warning.startswith("topology 'chat': driver_config.cookie has fewer than 6 characters")
-    assert list(short_secrets(spec, {"driver_config": {"cookie": None}})) == []
-    assert list(short_secrets(spec, {"driver_config": "{{ a template that is no dictionary }}"})) == []
+    assert list(short_secret_warnings(spec, {"driver_config": {"cookie": None}})) == []
+    assert list(short_secret_warnings(spec, {"driver_config": "{{ a template that is no dictionary }}"})) == []
 
 
 @pytest.mark.parametrize(

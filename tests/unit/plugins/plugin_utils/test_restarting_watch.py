@@ -10,12 +10,12 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile import timing
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events import restarting_watch as _restarting_watch
 from ansible_collections.selfheal.cluster.plugins.plugin_utils._events.restarting_watch import keep_watching
 
-SOURCE = source_of({"topology": "chat", "strategy": "static", "config": {"nodes": []}})
+SOURCE = parse_source({"topology": "chat", "strategy": "static", "config": {"nodes": []}})
 _TIMEOUT = 30
 LONG_INTERVAL = 3600
 

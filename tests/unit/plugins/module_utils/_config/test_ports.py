@@ -20,8 +20,11 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._results.discover
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns_srv, rancher, registry
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.resolver import RecordsAnswer, Srv
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming, parse
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge_pages
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
+    NodeNamingRules,
+    parse_page,
+)
 
 from tests.harness.kubernetes.objects import endpoint, endpoint_slice, pod
 
@@ -149,7 +152,7 @@ def test_srv_service_name_determines_the_kind_of_port(
     service: str, ports: list[int], expected: list[Any], is_complete: bool
 ) -> None:
     answer = RecordsAnswer(tuple(Srv(0, 0, port, "a.test.") for port in ports), {})
-    nodes, problems = dns_srv.nodes_of(None, answer, query=f"{service}._tcp.test")
+    nodes, problems = dns_srv.nodes_from_srv_records(None, answer, query=f"{service}._tcp.test")
     assert [(node.name, node.port, node.port_is_hint, node.peer_port) for node in nodes] == expected
     assert (not problems) == is_complete
 
@@ -183,7 +186,9 @@ def test_kubernetes_port_is_known_only_by_its_name(
         },
         "pods": {**pod("a", "10.0.0.1", namespace="n"), "spec": {"containers": containers}},
     }[lookup]
-    (node,), problems = merge([parse(lookup, [item], Naming("app", "ip", "local", None, port_name=port_name))])
+    (node,), problems = merge_pages(
+        [parse_page(lookup, [item], NodeNamingRules("app", "ip", "local", None, port_name=port_name))]
+    )
     assert ((node.port, node.port_is_hint), problems) == (expected, [])
 
 
@@ -194,7 +199,9 @@ def test_pod_in_two_services_has_the_ports_of_both(port_name: str | None, port: 
         for one in (HTTP, DIST)
     ]
     for items in (slices, slices[::-1]):
-        (node,), _problems = merge([parse("endpoint_slices", items, Naming("a", "ip", "b", None, port_name=port_name))])
+        (node,), _problems = merge_pages(
+            [parse_page("endpoint_slices", items, NodeNamingRules("a", "ip", "b", None, port_name=port_name))]
+        )
         assert node.port == port
 
 
@@ -202,5 +209,7 @@ def test_pod_in_two_services_has_the_ports_of_both(port_name: str | None, port: 
     ("published", "port"), [(["0.0.0.0:8080:80/tcp", "53:53/udp"], 80), (["1:1/tcp", "2:2/tcp"], None), (None, None)]
 )
 def test_only_port_of_a_rancher_container_is_a_hint(published: Any, port: int | None) -> None:
-    node = rancher._node("app", {"name": "a", "state": "running", "ips": ["10.0.0.1"], "ports": published})
+    node = rancher._node_from_container(
+        "app", {"name": "a", "state": "running", "ips": ["10.0.0.1"], "ports": published}
+    )
     assert (node.port, node.known_port) == (port, None)

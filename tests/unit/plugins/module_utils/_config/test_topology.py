@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.registry import options_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.names import check_node_name
@@ -138,7 +138,7 @@ def test_only_erlang_drivers_require_an_at_sign_in_names() -> None:
 
 
 def test_a_source_needs_no_driver() -> None:
-    assert source_of({"strategy": "static", "config": {"nodes": []}}).topology == "default"
+    assert parse_source({"strategy": "static", "config": {"nodes": []}}).topology == "default"
 
 
 OWN = ["lists", "delete", []]

@@ -8,8 +8,8 @@ from __future__ import annotations
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.argument_spec import TOPOLOGY_SPEC
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import fail_on_of, topology_of
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, time_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_fail_on, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.values import duration_of, parse_time
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers import registry as drivers
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.options import DURATION
@@ -82,11 +82,11 @@ def test_durations_reach_the_topology_as_seconds():
     ],
 )
 def test_time_is_parsed(given):
-    assert time_of("paused_until", given) == 1_800_000_000
+    assert parse_time("paused_until", given) == 1_800_000_000
 
 
 def test_date_alone_is_midnight_utc():
-    assert time_of("paused_until", "2027-01-15") == 1_800_000_000 - 8 * 3600
+    assert parse_time("paused_until", "2027-01-15") == 1_800_000_000 - 8 * 3600
 
 
 @pytest.mark.parametrize(
@@ -99,7 +99,7 @@ def test_date_alone_is_midnight_utc():
 )
 def test_wrong_time_names_the_cause_and_an_accepted_form(given, fact):
     with pytest.raises(OptionError, match=f"{fact}.* 2027-01-24 18:00"):
-        time_of("paused_until", given)
+        parse_time("paused_until", given)
 
 
 @pytest.mark.parametrize("given", ["a@h, b@h", "a@h,b@h", "a@h ;b@h", "a@h\nb@h\n", ["a@h, b@h"], [" a@h", "b@h "]])
@@ -114,7 +114,7 @@ def test_config_lists_accept_loss_and_fail_on_are_split_like_other_lists():
     found = topology(strategy="dns", config=config, driver="rabbitmq", policy={"accept_loss": "queue:a b, stream:*"})
     assert (found.source.config["types"], found.source.config["nameservers"]) == (["A", "AAAA"], ["::1", "127.0.0.1"])
     assert found.policy.accept_loss == ("queue:a b", "stream:*")
-    assert fail_on_of(["split", " not_whole"]) == ["split", "not_whole"]
+    assert parse_fail_on(["split", " not_whole"]) == ["split", "not_whole"]
 
 
 def test_comma_in_brackets_stays_in_its_pattern():

@@ -10,7 +10,7 @@ import sys
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.exec.output import (
     ListedNames,
-    parser_for,
+    build_output_parser,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.text import to_one_line
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import (
@@ -33,7 +33,7 @@ NAMES = {"format": "json", "path": "members[*].name", "down_path": None, "unsett
 
 def read(config, output):
     output = output if isinstance(output, bytes) else json.dumps(output).encode()
-    return parser_for(config)(output)
+    return build_output_parser(config)(output)
 
 
 def test_line_format_yields_one_name_per_line() -> None:
@@ -102,7 +102,7 @@ def test_random_output_parses_or_raises_unreachable_error(output) -> None:
 )
 def test_invalid_output_options_are_rejected(config, option, message) -> None:
     with pytest.raises(OptionError) as caught:
-        parser_for(config)
+        build_output_parser(config)
     assert caught.value.option == f"driver_config.{option}"
     assert message in str(caught.value)
 
@@ -111,7 +111,7 @@ def test_jmespath_is_required_only_for_the_json_format(monkeypatch: pytest.Monke
     monkeypatch.setitem(sys.modules, "jmespath", None)
     assert read(LINES, b"web1") == ListedNames(frozenset({"web1"}))
     with pytest.raises(MissingLibraryError, match="jmespath"):
-        parser_for(NAMES)
+        build_output_parser(NAMES)
 
 
 def test_command_output_in_a_message_is_one_short_printable_line() -> None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.cookie import load_cookie
 from ansible_collections.selfheal.cluster.plugins.module_utils._io.secrets import mask, secret_variants
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import hosts_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import read_hosts_file
 
 pytestmark = [
     pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"]),
@@ -25,4 +25,4 @@ def test_cookie_file_is_read_with_any_encoding_and_line_ending(tmp_path, encodin
 
 def test_hosts_file_is_read_with_any_encoding_and_line_ending(tmp_path, encoding, end):
     (tmp_path / "hosts").write_bytes(f"'a.test'. % the first{end}'b.test'.{end}".encode(encoding))
-    assert hosts_in(str(tmp_path / "hosts")) == ["a.test", "b.test"]
+    assert read_hosts_file(str(tmp_path / "hosts")) == ["a.test", "b.test"]

@@ -11,7 +11,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.pods 
     is_pod_name,
     pod_hints_from_node_name,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import NodeNamingRules
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -21,12 +21,12 @@ DOMAIN = "cluster.local"
 @pytest.mark.parametrize("ip", ["10.1.0.7", "fd00:10::7", "::1", "fe80::", "2001:db8:1:2:3:4:5:6"])
 @pytest.mark.parametrize(("mode", "namespace"), [("ip", None), ("dns", "prod")])
 def test_ip_address_is_recovered_from_a_generated_node_name(ip: str, mode: str, namespace: str | None) -> None:
-    name = Naming("app", mode, DOMAIN, None).name(ip, "prod", None, None)
+    name = NodeNamingRules("app", mode, DOMAIN, None).name(ip, "prod", None, None)
     assert pod_hints_from_node_name(name.partition("@")[2], mode, DOMAIN) == PodNameHints(ip, namespace=namespace)
 
 
 def test_pod_name_is_recovered_from_a_generated_node_name() -> None:
-    name = Naming("app", "hostname", DOMAIN, "chat").name("10.1.0.7", "prod", "chat-7", None)
+    name = NodeNamingRules("app", "hostname", DOMAIN, "chat").name("10.1.0.7", "prod", "chat-7", None)
     assert pod_hints_from_node_name(name.partition("@")[2], "hostname", DOMAIN) == PodNameHints(
         pod_name="chat-7", namespace="prod"
     )

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
@@ -18,7 +18,7 @@ SECRET = "hunter2-hunter2"
 
 
 def discovered(*argv: str, **config: Any) -> Discovery:
-    return discover(source_of({"strategy": "command", "config": {"argv": list(argv), **config}}))
+    return discover(parse_source({"strategy": "command", "config": {"argv": list(argv), **config}}))
 
 
 def test_output_is_read_like_a_static_list() -> None:
@@ -116,7 +116,7 @@ def test_messages_do_not_show_secrets(code: str, monkeypatch: pytest.MonkeyPatch
 @pytest.mark.parametrize("argv", ["cat nodes.json", [], [""], ["sleep", 1], ["cat", "a\0"], {"cat": "a"}])
 def test_invalid_argv_is_an_option_error(argv: Any) -> None:
     with pytest.raises(OptionError, match=r"^config\.argv"):
-        source_of({"strategy": "command", "config": {"argv": argv}})
+        parse_source({"strategy": "command", "config": {"argv": argv}})
 
 
 def test_names_are_verbatim_only_for_a_driver_with_its_own_commands() -> None:

@@ -11,20 +11,22 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.addresses 
     Prefix,
     embedded_ipv4,
     format_address,
-    ip_of,
     nat64_prefixes,
     normalize_host,
+    parse_ip,
     why_unusable,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies import dns, kubernetes_dns
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import service_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.common.service_names import (
+    service_from_dns_name,
+)
 from hypothesis import given
 from hypothesis import strategies as st
 
 
 def test_each_address_is_a_node_ipv4_first_in_numerical_order() -> None:
-    nodes, left_out = dns.nodes_of("app", ["fd00::1", "10.0.0.10", "10.0.0.9", "10.0.0.10"])
+    nodes, left_out = dns.nodes_from_addresses("app", ["fd00::1", "10.0.0.10", "10.0.0.9", "10.0.0.10"])
     assert [(node.name, node.address) for node in nodes] == [
         ("app@10.0.0.9", "10.0.0.9"),
         ("app@10.0.0.10", "10.0.0.10"),
@@ -34,19 +36,19 @@ def test_each_address_is_a_node_ipv4_first_in_numerical_order() -> None:
 
 
 def test_node_without_basename_is_named_by_its_address() -> None:
-    nodes, _left_out = dns.nodes_of(None, ["10.0.0.9", "fd00::1"])
+    nodes, _left_out = dns.nodes_from_addresses(None, ["10.0.0.9", "fd00::1"])
     assert [node.name for node in nodes] == ["10.0.0.9", "fd00::1"]
 
 
 @pytest.mark.parametrize("address", ["0.0.0.0", "::", "224.0.0.1", "ff02::1", "255.255.255.255"])
 def test_unspecified_multicast_or_broadcast_address_is_skipped_with_a_reason(address: str) -> None:
-    nodes, left_out = dns.nodes_of("app", [address, "10.0.0.1"])
+    nodes, left_out = dns.nodes_from_addresses("app", [address, "10.0.0.1"])
     assert [node.name for node in nodes] == ["app@10.0.0.1"]
     assert left_out == [f"DNS record {address}: it is not a unicast address"]
 
 
 def test_link_local_address_without_zone_is_skipped() -> None:
-    assert dns.nodes_of("app", ["fe80::1"]) == (
+    assert dns.nodes_from_addresses("app", ["fe80::1"]) == (
         [],
         ["DNS record fe80::1: a link-local address is unusable without a zone ID"],
     )
@@ -55,16 +57,16 @@ def test_link_local_address_without_zone_is_skipped() -> None:
 @given(st.lists(st.ip_addresses(), max_size=20))
 def test_no_address_is_lost_and_order_does_not_matter(addresses: list[object]) -> None:
     texts = [str(address) for address in addresses]
-    nodes, left_out = dns.nodes_of("app", texts)
+    nodes, left_out = dns.nodes_from_addresses("app", texts)
     assert len(nodes) + len(left_out) <= len(set(texts))
-    reached = {ip.number for ip in map(ip_of, texts) if ip.version == 4}
-    for ip in map(ip_of, texts):
+    reached = {ip.number for ip in map(parse_ip, texts) if ip.version == 4}
+    for ip in map(parse_ip, texts):
         assert (
             why_unusable(ip)
             or format_address(ip) in {node.address for node in nodes}
             or reached & {*embedded_ipv4(ip.number)}
         )
-    assert dns.nodes_of("app", reversed(texts)) == (nodes, left_out)
+    assert dns.nodes_from_addresses("app", reversed(texts)) == (nodes, left_out)
 
 
 def prefix(text: str) -> Prefix:
@@ -82,13 +84,13 @@ def no_prefix_query() -> list[Prefix]:
 )
 def test_nat64_or_mapped_form_of_an_ipv4_address_is_the_same_node(form: str) -> None:
     """RFC 6052: DNS64 synthesizes these from an A record. The prefixes are well known, so no query is needed."""
-    nodes, left_out = dns.nodes_of("app", [form, "10.0.0.1", "fd00::1"], no_prefix_query)
+    nodes, left_out = dns.nodes_from_addresses("app", [form, "10.0.0.1", "fd00::1"], no_prefix_query)
     assert ([node.name for node in nodes], left_out) == (["app@10.0.0.1", "app@fd00::1"], [])
 
 
 @pytest.mark.parametrize("form", ["64:ff9b::a00:2", "fd00::7", "2001:db8::a01:1"])
 def test_unrelated_ipv6_address_is_a_separate_node(form: str) -> None:
-    nodes, _left_out = dns.nodes_of("app", ["10.0.0.1", form], no_prefix_query)
+    nodes, _left_out = dns.nodes_from_addresses("app", ["10.0.0.1", form], no_prefix_query)
     assert [node.name for node in nodes] == ["app@10.0.0.1", f"app@{form}"]
 
 
@@ -106,7 +108,7 @@ def test_unrelated_ipv6_address_is_a_separate_node(form: str) -> None:
 def test_network_specific_nat64_prefix_applies_only_if_dns_reports_it(network_prefix: str, form: str) -> None:
     """RFC 7050. Otherwise a host whose IPv6 address happens to embed an IPv4 address would be merged with another."""
     for known, names in (([prefix(network_prefix)], {"app@10.0.0.1"}), ([], {"app@10.0.0.1", f"app@{form}"})):
-        nodes, _left_out = dns.nodes_of("app", ["10.0.0.1", form], partial(list, known))
+        nodes, _left_out = dns.nodes_from_addresses("app", ["10.0.0.1", form], partial(list, known))
         assert {node.name for node in nodes} == names
 
 
@@ -131,7 +133,7 @@ def test_nat64_prefixes_are_derived_from_ipv4only_arpa() -> None:
 )
 def test_address_has_the_same_canonical_form_on_every_python(given_text: str, text: str) -> None:
     """See RFC 5952."""
-    nodes, _left_out = dns.nodes_of("app", [given_text, text])
+    nodes, _left_out = dns.nodes_from_addresses("app", [given_text, text])
     assert [(node.name, node.address) for node in nodes] == [(f"app@{text}", text)]
     assert normalize_host(given_text) == normalize_host(text) == text
 
@@ -161,19 +163,19 @@ def test_host_spellings_are_compared_in_canonical_form(one: str, other: str, sam
     ],
 )
 def test_kubernetes_service_name_is_recognized_in_a_query(query: str, service: str | None) -> None:
-    assert service_of(query) == service
+    assert service_from_dns_name(query) == service
 
 
 IN_A_POD = ("prod.svc.cluster.local", "svc.cluster.local", "cluster.local", "corp.example")
 
 
 def test_bare_service_name_is_expanded_with_the_namespace_of_the_pod() -> None:
-    assert kubernetes_dns.full_name("app", IN_A_POD) == "app.prod.svc.cluster.local"
+    assert kubernetes_dns.service_dns_name("app", IN_A_POD) == "app.prod.svc.cluster.local"
 
 
 @pytest.mark.parametrize("search", [(), ("corp.example",), ("svc.cluster.local",), ("svc", "a.svc")])
 def test_a_bare_service_outside_a_pod_is_an_error(search: tuple[str, ...]) -> None:
     with pytest.raises(OptionError) as error:
-        kubernetes_dns.full_name("app", search)
+        kubernetes_dns.service_dns_name("app", search)
     assert error.value.option == "config.service"
     assert "'app.<namespace>.svc.<cluster domain>'" in str(error.value)

@@ -18,7 +18,7 @@ def answer(*texts: str, addresses: dict[str, list[str]] | None = None) -> Record
 
 def test_each_target_is_a_node_with_port_priority_and_weight() -> None:
     given = answer("1 50 4369 b.test.", "0 10 4370 a.test.", addresses={"a.test.": ["10.0.0.1", "fd00::1"]})
-    assert dns_srv.nodes_of("app", given) == (
+    assert dns_srv.nodes_from_srv_records("app", given) == (
         [
             Node(
                 "app@a.test",
@@ -41,7 +41,7 @@ def test_each_target_is_a_node_with_port_priority_and_weight() -> None:
 
 def test_preferred_record_of_a_target_supplies_the_attributes() -> None:
     """Records that differ only in priority and weight describe one node."""
-    nodes, left_out = dns_srv.nodes_of("app", answer("5 0 1 a.test.", "0 1 1 a.test.", "0 9 1 a.test."))
+    nodes, left_out = dns_srv.nodes_from_srv_records("app", answer("5 0 1 a.test.", "0 1 1 a.test.", "0 9 1 a.test."))
     assert [node.attributes for node in nodes] == [{"port": 1, "priority": 0, "weight": 9}]
     assert left_out == []
 
@@ -52,7 +52,7 @@ FIVE = [f"1 1 {20000 + number} web.node.dc1.consul." for number in range(5)]
 def test_several_ports_of_a_target_are_several_instances() -> None:
     """Consul 1.19 and newer returns such records for services that have no address of their own."""
     given = answer(*FIVE, addresses={"web.node.dc1.consul.": [f"10.0.0.{number}" for number in range(1, 6)]})
-    nodes, left_out = dns_srv.nodes_of("app", given)
+    nodes, left_out = dns_srv.nodes_from_srv_records("app", given)
     assert [node.name for node in nodes] == ["app@web.node.dc1.consul"]
     (reason,) = left_out
     assert "5 ports share the target 'web.node.dc1.consul'" in reason
@@ -71,7 +71,7 @@ def test_several_addresses_of_a_target_in_one_family_are_several_instances(addre
     """One pod or host has at most one address per family."""
     for several_ports in (False, True):
         given = answer("0 0 1 a.test.", addresses={"a.test.": addresses})
-        nodes, left_out = dns_srv.nodes_of("app", given, several_ports)
+        nodes, left_out = dns_srv.nodes_from_srv_records("app", given, several_ports)
         assert [(node.name, node.address) for node in nodes] == [("app@a.test", "10.0.0.1")]
         assert [text.partition(" share ")[0] for text in left_out] == ([f"DNS record SRV: {what}"] if what else [])
 
@@ -79,28 +79,28 @@ def test_several_addresses_of_a_target_in_one_family_are_several_instances(addre
 def test_targets_that_differ_only_in_case_are_one_node() -> None:
     """RFC 4343. The lower-case spelling is preferred, because hosts usually have it."""
     given = answer("0 0 1 A.Test.", "0 0 1 a.test.", "9 0 1 a.TEST.", addresses={"a.test.": ["10.0.0.1"]})
-    assert dns_srv.nodes_of("app", given) == (
+    assert dns_srv.nodes_from_srv_records("app", given) == (
         [Node("app@a.test", "10.0.0.1", attributes={"port": 1, "priority": 0, "weight": 0}, port=1, port_is_hint=True)],
         [],
     )
-    nodes, _left_out = dns_srv.nodes_of("app", answer("0 0 1 A.Test."))
+    nodes, _left_out = dns_srv.nodes_from_srv_records("app", answer("0 0 1 A.Test."))
     assert [node.name for node in nodes] == ["app@A.Test"]
 
 
 def test_unusable_additional_addresses_are_ignored() -> None:
     """The node keeps its host name as its address, to be resolved later."""
     nothing = ["0.0.0.0", "255.255.255.255", "::", "fe80::1", "ff02::1"]
-    nodes, left_out = dns_srv.nodes_of("app", answer("0 0 1 a.test.", addresses={"a.test.": nothing}))
+    nodes, left_out = dns_srv.nodes_from_srv_records("app", answer("0 0 1 a.test.", addresses={"a.test.": nothing}))
     assert ([node.address for node in nodes], left_out) == (["a.test"], [])
 
 
 def test_single_root_target_means_no_nodes() -> None:
-    assert dns_srv.nodes_of("app", answer("0 0 0 .")) == ([], [])
+    assert dns_srv.nodes_from_srv_records("app", answer("0 0 0 .")) == ([], [])
 
 
 @pytest.mark.parametrize("target", [".", "a\\032b.test.", "{{7*7}}.test.", "x" * 57 + 4 * ("." + "y" * 48) + "."])
 def test_invalid_target_is_skipped_with_a_reason(target: str) -> None:
-    nodes, left_out = dns_srv.nodes_of("app", answer("0 0 1 a.test.", f"0 0 1 {target}"))
+    nodes, left_out = dns_srv.nodes_from_srv_records("app", answer("0 0 1 a.test.", f"0 0 1 {target}"))
     assert [node.name for node in nodes] == ["app@a.test"]
     assert len(left_out) == 1
     assert "node" in left_out[0]

@@ -11,9 +11,9 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, FAILED, PARTIAL, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.erlang_hosts import (
-    discovery_of,
-    hosts_in,
+    discovery_from_epmd_answers,
     parse,
+    read_hosts_file,
 )
 from hypothesis import given
 from hypothesis import strategies as st
@@ -44,14 +44,14 @@ def write(directory: Path, host: str) -> None:
 
 def failure(given: str | None = None) -> str:
     with pytest.raises(DiscoveryError) as caught:
-        hosts_in(given)
+        read_hosts_file(given)
     return str(caught.value)
 
 
 def test_first_hosts_file_in_the_search_path_is_used(places: dict[str, Path]) -> None:
     for name in reversed(places):
         write(places[name], f"{name}.test")
-        assert hosts_in(None) == [f"{name}.test"]
+        assert read_hosts_file(None) == [f"{name}.test"]
 
 
 def test_missing_hosts_file_error_lists_the_searched_paths(places: dict[str, Path]) -> None:
@@ -78,7 +78,7 @@ def test_configured_hosts_file_replaces_the_search_path(places: dict[str, Path])
     named = places["home"] / "hosts"
     assert failure(str(named)).startswith(f"hosts file not found: tried {named}; ")
     named.write_text("'named.test'.")
-    assert hosts_in(str(named)) == ["named.test"]
+    assert read_hosts_file(str(named)) == ["named.test"]
 
 
 def test_unreadable_hosts_file_is_an_error_not_skipped(places: dict[str, Path]) -> None:
@@ -89,7 +89,7 @@ def test_unreadable_hosts_file_is_an_error_not_skipped(places: dict[str, Path]) 
 
 def test_file_name_with_a_nul_character_is_rejected() -> None:
     with pytest.raises(DiscoveryError, match="'a.x00b' is not a valid file name: embedded null"):
-        hosts_in("a\0b")
+        read_hosts_file("a\0b")
 
 
 def test_fifo_is_rejected_without_blocking(places: dict[str, Path]) -> None:
@@ -164,7 +164,9 @@ def test_arbitrary_text_gives_hosts_or_a_discovery_error(text: str) -> None:
 
 
 def test_each_name_on_each_host_is_a_node() -> None:
-    found = discovery_of({"a.test": [("web", 4002), ("app", 4001)], "b.test": [], "c.test": [("app", 4003)]})
+    found = discovery_from_epmd_answers(
+        {"a.test": [("web", 4002), ("app", 4001)], "b.test": [], "c.test": [("app", 4003)]}
+    )
     assert found.status == COMPLETE
     assert found.nodes == (
         Node("app@a.test", "a.test", attributes={"port": 4001}, port=4001, port_is_hint=True),
@@ -174,7 +176,7 @@ def test_each_name_on_each_host_is_a_node() -> None:
 
 
 def test_unreachable_host_makes_the_discovery_partial() -> None:
-    found = discovery_of({"a.test": [("app", 4001), ("a b", 4002)], "b.test": "no epmd there"})
+    found = discovery_from_epmd_answers({"a.test": [("app", 4001), ("a b", 4002)], "b.test": "no epmd there"})
     assert (found.status, found.names) == (PARTIAL, {"app@a.test"})
     assert found.reasons == (
         "host a.test: epmd: 'a b@a.test' is not a node name such as 'app@10.0.0.1'",
@@ -183,6 +185,6 @@ def test_unreachable_host_makes_the_discovery_partial() -> None:
 
 
 def test_discovery_fails_if_all_hosts_are_unreachable() -> None:
-    found = discovery_of({"a.test": "gone", "b.test": "gone"})
+    found = discovery_from_epmd_answers({"a.test": "gone", "b.test": "gone"})
     assert (found.status, found.nodes) == (FAILED, ())
     assert found.reasons == ("host a.test: gone", "host b.test: gone")

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.inventory.strategy import discovery_of_hosts
@@ -17,7 +17,7 @@ GOOD = {"ansible_host": "10.0.0.1", "ip": "10.0.0.1", "dist": 4371, "state": "re
 
 
 def discovered(hosts: dict[str, dict[str, Any]], /, **config: Any) -> Discovery:
-    source = source_of({"strategy": "inventory", "config": {"sources": ["hosts.yml"], **config}})
+    source = parse_source({"strategy": "inventory", "config": {"sources": ["hosts.yml"], **config}})
     return discovery_of_hosts(hosts, source.config, [])
 
 

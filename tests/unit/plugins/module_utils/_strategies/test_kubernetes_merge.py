@@ -10,8 +10,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import Naming, parse
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge_pages
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
+    NodeNamingRules,
+    parse_page,
+)
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -24,14 +27,14 @@ NOT_READY = {"ready": False}
 TERMINATING = {"ready": False, "serving": True, "terminating": True}
 
 
-def naming(mode: str = "ip", service: str | None = None, **more: Any) -> Naming:
-    return Naming("app", mode, "cluster.local", service, **more)
+def naming(mode: str = "ip", service: str | None = None, **more: Any) -> NodeNamingRules:
+    return NodeNamingRules("app", mode, "cluster.local", service, **more)
 
 
 def read(lookup: str, *items: Any, mode: str = "ip", **more: Any) -> tuple[list[Node], list[str]]:
     """Parse and merge the items, and check that reversed order with one item per page gives the same result."""
-    found = merge([parse(lookup, items, naming(mode, **more))])
-    assert merge([parse(lookup, [item], naming(mode, **more)) for item in reversed(items)]) == found
+    found = merge_pages([parse_page(lookup, items, naming(mode, **more))])
+    assert merge_pages([parse_page(lookup, [item], naming(mode, **more)) for item in reversed(items)]) == found
     return found
 
 
@@ -335,7 +338,9 @@ def test_merge_result_is_independent_of_order(lookup: str, mode: str, data: st.D
     shuffled = data.draw(st.permutations(shuffled))
     cut = data.draw(st.integers(0, len(shuffled)))
     pages = [shuffled[:cut], shuffled[cut:]]
-    assert merge([parse(lookup, page, naming(mode)) for page in pages]) == merge([parse(lookup, items, naming(mode))])
+    assert merge_pages([parse_page(lookup, page, naming(mode)) for page in pages]) == merge_pages(
+        [parse_page(lookup, items, naming(mode))]
+    )
 
 
 def _object(lookup: str, name: str, group: list[dict[str, Any]]) -> dict[str, Any]:

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Node
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.merge import merge_pages
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.kubernetes.parse import (
-    Naming,
     NamingError,
-    parse,
+    NodeNamingRules,
+    parse_page,
 )
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -24,12 +24,12 @@ from tests.harness.messages import mentions
 NS = "prod"
 
 
-def naming(mode: str = "ip", service_name: str | None = None) -> Naming:
-    return Naming("app", mode, "cluster.local", service_name)
+def naming(mode: str = "ip", service_name: str | None = None) -> NodeNamingRules:
+    return NodeNamingRules("app", mode, "cluster.local", service_name)
 
 
 def nodes(lookup: str, *items: Any, mode: str = "ip", service_name: str | None = None) -> tuple[list[Node], list[str]]:
-    return merge([parse(lookup, items, naming(mode, service_name))])
+    return merge_pages([parse_page(lookup, items, naming(mode, service_name))])
 
 
 @pytest.mark.parametrize(

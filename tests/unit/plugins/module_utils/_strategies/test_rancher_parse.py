@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of, topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError, OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import (
     COMPLETE,
@@ -17,7 +17,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
     Discovery,
     Node,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher import parse
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.rancher import parse_service
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 from hypothesis import given
 from hypothesis import strategies as st
@@ -41,7 +41,7 @@ def container(number: int = 1, **fields: Any) -> dict[str, Any]:
 
 
 def read(*containers: Any, basename: str | None = "app") -> Discovery:
-    return parse(basename, {"name": "app", "stack_name": "chat", "containers": list(containers)})
+    return parse_service(basename, {"name": "app", "stack_name": "chat", "containers": list(containers)})
 
 
 def test_each_container_is_a_node_at_its_first_address() -> None:
@@ -165,7 +165,7 @@ def test_container_without_usable_address_makes_the_discovery_partial(ips: list[
 )
 def test_malformed_response_is_an_error(service: Any) -> None:
     with pytest.raises(DiscoveryError, match="^the response"):
-        parse("app", service)
+        parse_service("app", service)
 
 
 _JSON = st.recursive(
@@ -181,7 +181,7 @@ _JSON = st.recursive(
 @given(_JSON)
 def test_arbitrary_json_gives_nodes_or_a_discovery_error(service: Any) -> None:
     try:
-        found = parse("app", service)
+        found = parse_service("app", service)
     except DiscoveryError:
         return
     assert found.nodes or found.reasons
@@ -207,13 +207,13 @@ def test_arbitrary_json_gives_nodes_or_a_discovery_error(service: Any) -> None:
     ],
 )
 def test_host_that_is_not_an_http_url_is_rejected(host: str) -> None:
-    source = source_of({"topology": "chat", "strategy": "rancher", "config": {"host": host}})
+    source = parse_source({"topology": "chat", "strategy": "rancher", "config": {"host": host}})
     with pytest.raises(OptionError, match=re.escape(f"config.host: {host!r} is not a URL")):
         discover(source)
 
 
 def test_a_password_in_the_url_is_refused_and_not_shown() -> None:
-    source = source_of({"strategy": "rancher", "config": {"host": "http://me:secret@rancher-metadata"}})
+    source = parse_source({"strategy": "rancher", "config": {"host": "http://me:secret@rancher-metadata"}})
     with pytest.raises(OptionError) as caught:
         discover(source)
     assert "secret" not in str(caught.value)

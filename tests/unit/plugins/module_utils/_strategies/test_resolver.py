@@ -231,7 +231,7 @@ def _run(code: str) -> str:
 
 _DISCOVER = """
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 """
 
 
@@ -240,7 +240,7 @@ def test_missing_dnspython_is_reported_with_the_install_command() -> None:
 sys.modules["dns"] = None
 {_DISCOVER}
 try:
-    discover(source_of({{"strategy": "dns", "config": {{"query": "a.test", "node_basename": "app"}}}}))
+    discover(parse_source({{"strategy": "dns", "config": {{"query": "a.test", "node_basename": "app"}}}}))
 except Exception as error:
     print(type(error).__name__, str(error), "Traceback" in error.traceback)
 """
@@ -252,7 +252,7 @@ except Exception as error:
 def test_static_strategy_does_not_import_dnspython() -> None:
     code = f"""
 {_DISCOVER}
-discover(source_of({{"strategy": "static", "config": {{"nodes": ["app@a"]}}}}))
+discover(parse_source({{"strategy": "static", "config": {{"nodes": ["app@a"]}}}}))
 print("dns" in sys.modules)
 """
     assert _run(code).strip() == "False"

@@ -4,14 +4,14 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import source_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.registry import discover
 
 
 def read(nodes: object) -> Discovery:
-    return discover(source_of({"topology": "chat", "strategy": "static", "config": {"nodes": nodes}}))
+    return discover(parse_source({"topology": "chat", "strategy": "static", "config": {"nodes": nodes}}))
 
 
 def test_address_defaults_to_the_host_in_the_name() -> None:
