@@ -103,7 +103,7 @@ def _describe_faults(result: TopologyResult) -> Iterator[tuple[str, Iterable[str
         stopped = {one.name for one in members if one.state not in (RUNS, UNSTARTED)} - result.unreachable.keys()
         yield "Not a member", result.outsiders
         yield "Not started", {one.name for one in members if one.state == UNSTARTED}
-        yield "Not yet promoted", {one.name for one in members if one.state == RUNS and not one.votes}
+        yield "Not yet promoted", {one.name for one in members if one.state == RUNS and one.role == Role.LEARNER}
         yield "Cut off", stopped & result.views.keys()
         yield "Not running", stopped - result.views.keys()
         yield (

@@ -53,6 +53,7 @@ def test_slots_of_a_dead_primary_and_a_single_unowned_slot_are_marked():
 
 def test_page_has_one_segment_for_each_run_of_slots():
     page = str(render_page([sharded("dead")], "Clusters", TIME))
+    assert "promoted" not in page
     assert re.findall(r'<title>slots ([^<]*)</title>\s*<rect x="([\d.]+)%" width="25.0%"', page) == [
         ("0-4095: kv1", "0.0"),
         ("4096-8191: kv2", "25.0"),
