@@ -14,10 +14,11 @@ from pathlib import Path
 import pytest
 
 from tests.harness.simulation.etcd import SimulatedEtcd
+from tests.harness.simulation.rabbitmq import SimulatedRabbitMQ
 from tests.harness.simulation.tables import SimulatedTable
 
 SEEDS = int(os.environ.get("LIVENESS_SEEDS", "80"))
-SYSTEMS = pytest.mark.parametrize("system", [SimulatedEtcd])
+SYSTEMS = pytest.mark.parametrize("system", [SimulatedEtcd, SimulatedRabbitMQ])
 
 
 @SYSTEMS
