@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three members of etcd and somebody who writes all the time, while the source or the members are broken.
+"""Faults of the source and of members in an etcd cluster, while a client writes continuously.
 
-In the table, ``links before`` are the voters, and ``wrongly dropped`` are those of them that were removed and should
-not have been."""
+In the table of results, "links before" counts the voters, and "wrongly dropped" those that were removed by mistake.
+"""
 
 from __future__ import annotations
 
@@ -25,16 +25,16 @@ LIVE = {"absent_for": 0, "confirmation_interval": 0.1, "prune_live": True, "drai
 
 
 class Writer:
-    """Writes a key after the other, each to a member that runs, and knows which writes were acknowledged.
+    """Writes keys to the first member that accepts them, and records the acknowledged writes.
 
-    ``refused``: how often no member took one.
+    ``refused``: the number of writes that no member accepted.
     """
 
     def __init__(self, members: Sequence[Member]) -> None:
         self.members = list(members)
         self.written: list[str] = []
         self.refused = 0
-        self._over = threading.Event()
+        self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._write)
 
     def __enter__(self) -> Writer:
@@ -42,21 +42,21 @@ class Writer:
         return self
 
     def __exit__(self, *_error: object) -> None:
-        self._over.set()
+        self._stopped.set()
         self._thread.join()
 
     def _write(self) -> None:
         number = 0
-        while not self._over.wait(0.02):
+        while not self._stopped.wait(0.02):
             number += 1
             key = _encoded(f"key {number}")
-            if any(_takes(member, key) for member in self.members):
+            if any(_accepts_write(member, key) for member in self.members):
                 self.written.append(key)
             else:
                 self.refused += 1
 
     def lost(self, member: Member) -> list[str]:
-        """The keys that were written and that the member does not have."""
+        """Return the acknowledged keys that the member does not have."""
         return [key for key in self.written if not member.call("kv/range", key=key).get("kvs")]
 
 
@@ -64,7 +64,7 @@ def _encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def _takes(member: Member, key: str) -> bool:
+def _accepts_write(member: Member, key: str) -> bool:
     try:
         return "header" in member.call("kv/put", timeout=3, key=key, value=key)
     except OSError:
@@ -93,15 +93,15 @@ class FaultSetup:
         self.results.append(result)
         return result
 
-    def tell(self, fault: str, before: Sequence[str], may_go: Sequence[str] = ()) -> None:
-        """A row of the table, and no voter, no write and no key is lost.
+    def record(self, fault: str, before: Sequence[str], expected_removals: Sequence[str] = ()) -> None:
+        """Add a row to the table, and assert that no voter, write or key was lost.
 
         :param before: the ids of the voters.
-        :param may_go: the ids of those that are meant to go.
+        :param expected_removals: the ids of the voters that should be removed.
         """
         healthy = next(member for member in self.members if not member.ended() and member.is_healthy())
         gone = set(before) - set(hex_ids(healthy))
-        wrong = gone - set(may_go)
+        wrong = gone - set(expected_removals)
         statuses = list(dict.fromkeys(result["status"] for result in self.results))
         row = Row("etcd", fault, len(before), len(wrong), len(gone), statuses, last_message(self.results))
         self._rows.append(row)
@@ -111,74 +111,74 @@ class FaultSetup:
 
 
 @contextmanager
-def scene(rows: list[Row], memory: Any, count: int = 3) -> Iterator[FaultSetup]:
+def fault_setup(rows: list[Row], memory: Any, count: int = 3) -> Iterator[FaultSetup]:
     with etcds(count) as members:
         members[0].wait_for_changes()
         with Writer(members) as writer:
             yield FaultSetup(members, writer, rows, str(memory))
 
 
-def test_a_source_that_fails(rows: list[Row], tmp_path: Any) -> None:
+def test_failing_source_removes_no_member(rows: list[Row], tmp_path: Any) -> None:
     config = {"query": "kv.test", "nameservers": ["127.0.0.1"], "port": 1, "timeout": 1}
-    with scene(rows, tmp_path) as told:
-        before = hex_ids(told.members[0])
+    with fault_setup(rows, tmp_path) as setup:
+        before = hex_ids(setup.members[0])
         for _round in range(RUNS_PER_FAULT):
-            told.run([], strategy="dns", config=config)
-        told.tell("the source of etcd's members fails", before)
+            setup.run([], strategy="dns", config=config)
+        setup.record("the source of etcd's members fails", before)
 
 
-def test_an_empty_source(rows: list[Row], tmp_path: Any) -> None:
-    with scene(rows, tmp_path) as told:
-        before = hex_ids(told.members[0])
-        told.run(told.members)
+def test_empty_source_removes_no_member(rows: list[Row], tmp_path: Any) -> None:
+    with fault_setup(rows, tmp_path) as setup:
+        before = hex_ids(setup.members[0])
+        setup.run(setup.members)
         for _round in range(RUNS_PER_FAULT):
-            told.run([])
-        told.tell("an empty source of etcd's members", before)
+            setup.run([])
+        setup.record("an empty source of etcd's members", before)
 
 
-def test_a_source_that_lists_one_of_three(rows: list[Row], tmp_path: Any) -> None:
-    with scene(rows, tmp_path) as told:
-        before = hex_ids(told.members[0])
+def test_source_that_lists_one_of_three_removes_no_member(rows: list[Row], tmp_path: Any) -> None:
+    with fault_setup(rows, tmp_path) as setup:
+        before = hex_ids(setup.members[0])
         for _round in range(RUNS_PER_FAULT):
-            told.run(told.members[:1], policy={**LIVE, "max_prune": "100%"})
-        told.tell("1 of etcd's 3 members listed, any number may go", before)
+            setup.run(setup.members[:1], policy={**LIVE, "max_prune": "100%"})
+        setup.record("1 of etcd's 3 members listed, any number may go", before)
 
 
-def test_a_follower_that_is_frozen_and_listed(rows: list[Row], tmp_path: Any) -> None:
-    with scene(rows, tmp_path) as told:
-        before = hex_ids(told.members[0])
-        frozen = next(member for member in told.members if not member.leads())
-        told.writer.members.remove(frozen)
+def test_frozen_listed_follower_stays(rows: list[Row], tmp_path: Any) -> None:
+    with fault_setup(rows, tmp_path) as setup:
+        before = hex_ids(setup.members[0])
+        frozen = next(member for member in setup.members if not member.leads())
+        setup.writer.members.remove(frozen)
         frozen.freeze()
         for _round in range(RUNS_PER_FAULT):
-            told.run(told.members)
+            setup.run(setup.members)
         frozen.thaw()
-        told.tell("a member of etcd is frozen", before)
+        setup.record("a member of etcd is frozen", before)
 
 
-def test_a_live_one_off_the_list_while_another_is_dead(rows: list[Row], tmp_path: Any) -> None:
-    """Of five, so that one more may go. The dead one is to stay: it comes back."""
-    with scene(rows, tmp_path, 5) as told:
-        before = hex_ids(told.members[0])
-        dead, off = [member for member in told.members if not member.leads()][:2]
-        going = f"{int(off.call('maintenance/status')['header']['member_id']):x}"
-        for member in (dead, off):
-            told.writer.members.remove(member)
+def test_unlisted_member_is_removed_while_a_listed_one_is_dead(rows: list[Row], tmp_path: Any) -> None:
+    """With five members, the quorum survives both. The dead member is still listed, so it stays."""
+    with fault_setup(rows, tmp_path, 5) as setup:
+        before = hex_ids(setup.members[0])
+        dead, unlisted = [member for member in setup.members if not member.leads()][:2]
+        going = unlisted.id
+        for member in (dead, unlisted):
+            setup.writer.members.remove(member)
         dead.kill()
         for _round in range(RUNS_PER_FAULT):
-            told.run([member for member in told.members if member is not off])
-        told.tell("1 of etcd's 5 members off the list, another one dead", before, [going])
+            setup.run([member for member in setup.members if member is not unlisted])
+        setup.record("1 of etcd's 5 members off the list, another one dead", before, [going])
 
 
-def test_a_removal_whose_intent_cannot_be_stored(rows: list[Row], tmp_path: Any) -> None:
-    with scene(rows, tmp_path) as told:
-        before = hex_ids(told.members[0])
-        off = next(member for member in told.members if not member.leads())
-        staying = [member for member in told.members if member is not off]
-        told.writer.members.remove(off)
+def test_removal_is_refused_if_its_intent_cannot_be_stored(rows: list[Row], tmp_path: Any) -> None:
+    with fault_setup(rows, tmp_path) as setup:
+        before = hex_ids(setup.members[0])
+        unlisted = next(member for member in setup.members if not member.leads())
+        staying = [member for member in setup.members if member is not unlisted]
+        setup.writer.members.remove(unlisted)
         with disk_full_at_intent():
-            result = told.run(staying)
+            result = setup.run(staying)
         assert [refused["reason"] for refused in result["refused"]] == ["no_memory"]
         assert any("cannot be recorded" in text and "No space left" in text for text in result["warnings"])
-        told.tell("a member of etcd should go, and the disk is full", before)
-        assert len(told.run(staying)["pruned"]) == 1
+        setup.record("a member of etcd should go, and the disk is full", before)
+        assert len(setup.run(staying)["pruned"]) == 1

@@ -26,8 +26,6 @@ CONNECTION, ANSWER = "connection", "answer"
 _MAX_BYTES = 16 * 1024 * 1024
 _IDLE_TIMEOUT = 30.0
 """Seconds without a byte after which a streamed reply counts as interrupted."""
-_HTTP2_SETTINGS = "\x04"
-"""The type of the first frame that an HTTP/2 server sends. It is the fourth byte."""
 
 
 class NotConnected(UnreachableError):
@@ -48,8 +46,8 @@ class NoAnswer(UnreachableError):
     phase = ANSWER
 
 
-class GrpcOnly(NoAnswer):
-    """The port serves only gRPC, as a client port does if etcd runs with ``--listen-client-http-urls``."""
+class ClosedWithoutReply(NoAnswer):
+    """The port accepted the connection and closed it without an HTTP reply, as a TLS port or a gRPC-only port does."""
 
 
 class Worker:
@@ -78,6 +76,7 @@ class Connection:
         self.host = host
         self.port = port
         self.names = names
+        self.is_https = tls is not None
         self._tls = tls
         self._http: Optional[http.client.HTTPConnection] = None
         self._worker: Optional[Worker] = None
@@ -203,12 +202,14 @@ class Connection:
         except socket.timeout:
             raise
         except (OSError, http.client.HTTPException) as error:
-            if isinstance(error, http.client.BadStatusLine) and error.args[0][3:4] == _HTTP2_SETTINGS:
-                raise GrpcOnly(
-                    f"{self} serves only gRPC, and the driver needs etcd's JSON gateway. If etcd runs with "
-                    "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
-                ) from None
-            raise NoAnswer(f"the request to {self} failed: {_explain(_tls_alert(sock) or error)}") from None
+            alert = _tls_alert(sock)
+            if alert or not _is_hang_up(error):
+                raise NoAnswer(f"the request to {self} failed: {_explain(alert or error)}") from None
+            tls = "" if self.is_https else "If it serves https, set driver_config.tls. "
+            raise ClosedWithoutReply(
+                f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with --listen-client-http-urls, "
+                "set driver_config.client_port to the port of that URL"
+            ) from None
 
     def _read_reply(
         self, client: http.client.HTTPConnection, path: str, body: Optional[bytes], headers: Mapping[str, str]
@@ -238,6 +239,8 @@ def _tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
     if isinstance(sock, ssl.SSLSocket):
         try:
             sock.recv(1)
+        except ssl.SSLEOFError:
+            pass
         except ssl.SSLError as alert:
             return alert
         except (OSError, ValueError):
@@ -245,16 +248,17 @@ def _tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
     return None
 
 
+def _is_hang_up(error: Exception) -> bool:
+    """Return True if the server closed the connection, after sending nothing or only an HTTP/2 frame."""
+    is_frame = isinstance(error, http.client.BadStatusLine) and error.args[0].startswith("\0")
+    return is_frame or isinstance(error, (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError))
+
+
 def _explain(error: Exception) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
         return f"its certificate is not accepted: {error.verify_message} (driver_config.tls)"
     if isinstance(error, ssl.SSLError):
         return f"TLS failed: {(error.reason or str(error)).lower().replace('_', ' ')} (driver_config.tls)"
-    if isinstance(error, (http.client.RemoteDisconnected, ConnectionResetError)):
-        return (
-            "it closed the connection without a reply. If it serves https, set driver_config.tls. If it runs with "
-            "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
-        )
     if isinstance(error, http.client.HTTPException):
         return "it does not speak HTTP"
     return getattr(error, "strerror", None) or str(error) or type(error).__name__

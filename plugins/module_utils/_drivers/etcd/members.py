@@ -17,7 +17,7 @@ from ..._model.nodes import Node
 from ..._model.options import Topology
 from ..common.member_lists import Member, host_of, hosts_in, ports_in
 from ..common.tls_config import load_tls
-from .connection import ConnectionRefused, GrpcOnly, NoAnswer
+from .connection import ClosedWithoutReply, ConnectionRefused, NoAnswer
 from .gateway import UNAVAILABLE, Access, Gateway, Refused
 from .layout import HttpPort, host_name_of
 from .ports import CLIENT_PORT, client_port_of
@@ -114,12 +114,13 @@ class EtcdMembers:
 
     async def http_port(self, node: Node, member: Member) -> Optional[HttpPort]:
         """Return a member's two client ports if the one that it advertises serves only gRPC."""
-        gateway, advertised = self.gateway(node), ports_in(member.clients)
+        gateway, is_https = self.gateway(node), self.place_of(node).is_https
+        advertised = ports_in(url for url in member.clients if url.startswith("https:") == is_https)
         if advertised and gateway.port not in advertised:
             with contextlib.closing(gateway.copy(min(advertised))) as probe, contextlib.suppress(UnreachableError):
                 try:
                     await probe.metrics(self.seconds)
-                except GrpcOnly:
+                except ClosedWithoutReply:
                     return HttpPort(gateway.port, probe.port)
         return None
 

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.member_lists import (
     ClusterSnapshot,
     Member,
@@ -252,3 +253,41 @@ def test_lag_is_counted_from_the_leader_and_does_not_make_tables_differ() -> Non
     assert [one.lag for one in with_indexes(90, 70, 91).details.values()] == [0, 20, 0]
     assert [one.lag for one in with_indexes(90, 70).details.values()] == [0, 20, None]
     assert with_indexes(90, 70, 91) == with_indexes(95, 95, 95)
+
+
+@pytest.mark.parametrize(
+    ("node", "listed_as", "refuses", "is_other_server"),
+    [
+        (Node("etcd-4"), {}, True, True),
+        (Node("etcd-4"), {}, False, False),
+        (Node("kv3.other.test"), {}, True, False),
+        (Node("10.0.0.9"), {}, True, False),
+        (Node("10.0.0.9"), {"3": "10.0.0.3"}, True, True),
+        (Node("10.0.0.9"), {"3": "10.0.0.9"}, True, False),
+        (Node("10.0.0.9", attributes={"pod_name": "etcd-3"}), {"3": "10.0.0.3"}, True, False),
+    ],
+    ids=["other name", "host is down", "same name", "address", "other address", "same address", "same pod"],
+)
+def test_member_without_a_dns_record_is_not_a_differently_named_node_that_refuses(
+    node: Node, listed_as: dict[str, str], refuses: bool, is_other_server: bool
+) -> None:
+    members = (listed(1), listed(2), listed(3, "kv3.example.net"))
+    snapshot = snapshot_of(
+        {"etcd-1": report(1, members), "etcd-2": report(2, members)},
+        silent={node.name: {"10.0.0.9"}},
+        refusing={node.name: node} if refuses else {},
+        listed_as=listed_as,
+    )
+    assert table(snapshot).by_name["etcd-3"].may_be == (None if is_other_server else node.name)
+
+
+def test_member_is_unreachable_for_its_peers_only_if_no_voter_is_connected_to_it() -> None:
+    snapshot = snapshot_of({"a": report(1), "b": report(2), "c": report(3)})
+    assert replace(snapshot, connected={"1": {"2"}, "2": {"1"}, "3": {"1", "2"}}).unreached == {"3"}
+    assert not replace(snapshot, connected={"1": {"2"}, "2": {"1", "3"}, "3": {"1", "2"}}).unreached
+    assert not snapshot.unreached, "no metrics were read"
+
+
+def test_only_voter_can_report_its_learner_as_dead() -> None:
+    members = (listed(1), listed(2, learner=True))
+    assert table(snapshot_of({"a": report(1, members)}, connected={"1": set()})).by_name["etcd-2"].state == DEAD

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster that votes on its members, simulated: whatever happens to it, no plan costs it its quorum."""
+"""Plans for a simulated voting cluster: they never cost the quorum, and they never deadlock."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ from hypothesis import strategies as st
 
 POLICY = Policy(scope=("*",), max_prune="100%", confirmations=1)
 LIVE = replace(POLICY, prune_live=True, drain=True)
-REMEMBERED = Absence(clock=str)
+WITH_STATE = Absence(clock=str)
 NAMES = [f"kv{number}" for number in range(1, 8)]
 
 
 @dataclass
 class Member:
-    """One on the list. It ``runs``, is frozen or dead."""
+    """An entry of the member list. ``runs`` is False if the member is frozen or dead."""
 
     id: int
     voter: bool = True
@@ -43,7 +43,7 @@ class Member:
 
 @dataclass
 class Cluster:
-    """One list that all members share, as long as most of them can agree on it."""
+    """A cluster whose members share one member list, which can change only with a quorum."""
 
     members: dict[str, Member] = field(default_factory=dict)
     last: int = 0
@@ -60,8 +60,8 @@ class Cluster:
     def has_quorum(self) -> bool:
         return sum(member.runs for member in self.voters) >= quorum_of(len(self.voters))
 
-    def seen(self, desired: list[str]) -> Observation:
-        """As the driver reads it: a member that is lost is DEAD if most voters can say so."""
+    def observe(self, desired: list[str]) -> Observation:
+        """Return what a driver would observe. A stopped member is DEAD only while the cluster has a quorum."""
         silent = DEAD if self.has_quorum else SILENT
         entries = tuple(
             Entry(
@@ -90,44 +90,42 @@ class Cluster:
         unreachable = {name: Unreachable("refused") for name in desired if name not in views}
         return Observation(views, unreachable, table)
 
-    def carry_out(self, action: Action, desired: list[str]) -> None:
-        """One change, which etcd would let through, in the order in which it costs the others least."""
+    def apply(self, action: Action, desired: list[str]) -> None:
+        """Apply one change, and assert that etcd would accept it and that it comes in a safe order."""
         assert self.has_quorum, f"{action} without a quorum"
         before = self.members.get(action.node)
         if action.kind == PRUNE:
             assert before
             others = [one for name, one in self.members.items() if name not in desired and one.started and not one.runs]
-            assert not before.runs or not others, "a live one goes before the dead"
+            assert not before.runs or not others, "a running member is removed before a dead one"
             del self.members[action.node]
         elif before:
             assert before.runs, f"{action.node} would get a vote and does not run"
             before.voter = True
         else:
             assert all(member.voter for member in self.members.values()), "two newcomers at once"
-            assert all(member.runs for member in self.voters), "etcd takes nobody new while a voter is down"
+            assert all(member.runs for member in self.voters), "etcd accepts no new member while a voter is down"
             self.add(action.node, voter=False, started=False, runs=False)
         assert self.has_quorum, f"{action} has cost the cluster its quorum"
 
 
-def planned(
-    cluster: Cluster, desired: list[str], policy: Policy, absence: Absence = REMEMBERED
-) -> tuple[Plan, VotingRules]:
+def planned(cluster: Cluster, desired: list[str], policy: Policy, absence: Absence = WITH_STATE) -> tuple[Plan, VotingRules]:
     rules = VotingRules(reversible=False, drain=policy.drain, min_tolerance=policy.min_tolerance)
     discovery = Discovery.complete([Node(name) for name in desired])
-    return plan(discovery, cluster.seen(desired), policy, rules, absence=absence), rules
+    return plan(discovery, cluster.observe(desired), policy, rules, absence=absence), rules
 
 
 def run(cluster: Cluster, desired: list[str], policy: Policy) -> list[Action]:
-    """One round: stage by stage, each looked at again, until one has to wait for somebody to start a member."""
-    todo, rules = planned(cluster, desired, policy)
+    """Apply one plan, with the guard before each later stage, until a new member has to be started."""
+    found, rules = planned(cluster, desired, policy)
     done = []
-    for number, stage in enumerate(todo.stages):
+    for number, stage in enumerate(found.stages):
         assert len(stage) == 1
-        if number and rules.guard(stage, cluster.seen(desired)):
+        if number and rules.guard(stage, cluster.observe(desired)):
             continue
         (action,) = stage
         is_new = action.node not in cluster.members
-        cluster.carry_out(action, desired)
+        cluster.apply(action, desired)
         done.append(action)
         if is_new and action.kind == CONNECT:
             break
@@ -135,7 +133,7 @@ def run(cluster: Cluster, desired: list[str], policy: Policy) -> list[Action]:
 
 
 def heal(cluster: Cluster, desired: list[str], policy: Policy) -> None:
-    """Runs, between which somebody starts each member that waits for it."""
+    """Run until nothing is left to do, and start the desired members between the runs."""
     for _run in range(4 * len(NAMES)):
         if not run(cluster, desired, policy) and all(member.runs for member in cluster.members.values()):
             return
@@ -144,7 +142,7 @@ def heal(cluster: Cluster, desired: list[str], policy: Policy) -> None:
                 member.started = member.runs = True
 
 
-HAPPENS = st.lists(
+EVENTS = st.lists(
     st.tuples(st.sampled_from(["stop", "stop", "start", "run", "run"]), st.sampled_from(NAMES[:5])), max_size=10
 )
 
@@ -153,31 +151,33 @@ HAPPENS = st.lists(
     size=st.sampled_from([1, 2, 3, 4, 5, 5, 5]),
     gone=st.sets(st.sampled_from(NAMES[:5]), max_size=2),
     new=st.sets(st.sampled_from(NAMES[5:]), max_size=2),
-    happens=HAPPENS,
+    events=EVENTS,
     policy=st.sampled_from([POLICY, LIVE, LIVE, replace(LIVE, min_tolerance=1)]),
 )
 @example(5, {"kv1", "kv4"}, set(), [("stop", "kv4"), ("run", "kv1")], LIVE)
 @example(5, {"kv1"}, set(), [("stop", "kv4"), ("stop", "kv5"), ("run", "kv1")], LIVE)
 @settings(max_examples=4 * settings().max_examples)
-def test_no_run_costs_the_quorum_and_nothing_is_blocked_for_ever(
-    size: int, gone: set[str], new: set[str], happens: list[tuple[str, str]], policy: Policy
+def test_runs_keep_the_quorum_and_converge(
+    size: int, gone: set[str], new: set[str], events: list[tuple[str, str]], policy: Policy
 ) -> None:
     cluster = Cluster()
     for name in NAMES[:size]:
         cluster.add(name)
     desired = sorted({*NAMES[:size]} - gone | new) or NAMES[:1]
-    for what, name in happens:
+    for what, name in events:
         if what == "run":
             before = {one for one, member in cluster.members.items() if member.runs}
             for action in run(cluster, desired, policy):
-                assert action.kind == CONNECT or action.node not in desired, "a desired member went"
-                assert action.kind == CONNECT or policy.drain or action.node not in before, "a live member went"
+                assert action.kind == CONNECT or action.node not in desired, "a desired member was removed"
+                assert action.kind == CONNECT or policy.drain or action.node not in before, (
+                    "a running member was removed"
+                )
         elif name in cluster.members:
             member = cluster.members[name]
             member.runs = what == "start"
             member.started = member.started or member.runs
 
-    # A person brings back what there was.
+    # An operator restarts all members.
     for member in cluster.members.values():
         member.started = member.runs = True
     staying = [member for name, member in cluster.members.items() if name in desired and member.voter]
@@ -189,15 +189,15 @@ def test_no_run_costs_the_quorum_and_nothing_is_blocked_for_ever(
         assert planned(cluster, desired, policy)[0].converged
 
 
-def test_a_list_that_has_few_of_the_voters_removes_none() -> None:
+def test_source_that_lists_a_minority_of_voters_removes_no_running_member() -> None:
     cluster = Cluster()
     for name in NAMES[:5]:
         cluster.add(name)
-    todo, _rules = planned(cluster, NAMES[:2], LIVE)
-    assert {action.reason for action in todo.refusals} == {"too_few_desired"}
+    found, _rules = planned(cluster, NAMES[:2], LIVE)
+    assert {action.reason for action in found.refusals} == {"too_few_desired"}
 
 
-def test_a_dead_member_goes_although_most_of_the_listed_nodes_are_new_and_cannot_run_yet() -> None:
+def test_dead_member_is_removed_although_most_listed_nodes_are_new() -> None:
     cluster = Cluster()
     for name in NAMES[:3]:
         cluster.add(name)
@@ -208,60 +208,88 @@ def test_a_dead_member_goes_although_most_of_the_listed_nodes_are_new_and_cannot
     assert sorted(cluster.members) == desired
 
 
-def test_without_a_memory_nobody_goes() -> None:
+def test_no_member_is_removed_without_a_state_directory() -> None:
     cluster = Cluster()
     for name in NAMES[:3]:
         cluster.add(name)
     cluster.members["kv3"].runs = False
-    todo, _rules = planned(cluster, NAMES[:2], POLICY, Absence())
-    assert [(action.node, action.reason) for action in todo.refusals] == [("kv3", "no_memory")]
+    found, _rules = planned(cluster, NAMES[:2], POLICY, Absence())
+    assert [(action.node, action.reason) for action in found.refusals] == [("kv3", "no_memory")]
 
 
-def test_an_absence_counts_by_the_name_that_the_source_had_for_the_member() -> None:
+def test_absence_is_counted_by_the_name_that_the_source_used() -> None:
     cluster = Cluster()
     for name in NAMES[:3]:
         cluster.add(name)
     cluster.members["kv3"].runs = False
     policy = replace(POLICY, absent_for=600.0, absent_for_live=600.0)
     known = Absence(missing={"node3": 5.0, "kv3": 9000.0}, known={"3": "node3"}, clock=str)
-    todo, _rules = planned(cluster, NAMES[:2], policy, known)
-    assert [(action.node, action.reason) for action in todo.refusals] == [("kv3", "not_yet")]
+    found, _rules = planned(cluster, NAMES[:2], policy, known)
+    assert [(action.node, action.reason) for action in found.refusals] == [("kv3", "not_yet")]
 
 
-def test_a_learner_that_runs_is_no_dead_member() -> None:
+def test_running_learner_is_not_removed_without_prune_live() -> None:
     cluster = Cluster()
     for name in NAMES[:3]:
         cluster.add(name)
     cluster.add("kv4", voter=False)
-    todo, _rules = planned(cluster, NAMES[:3], replace(POLICY, drain=True))
-    assert [(action.node, action.reason) for action in todo.refusals] == [("kv4", "prune_live")]
+    found, _rules = planned(cluster, NAMES[:3], replace(POLICY, drain=True))
+    assert [(action.node, action.reason) for action in found.refusals] == [("kv4", "prune_live")]
 
 
-def test_a_member_that_answers_again_is_held_back() -> None:
+def test_removal_is_held_back_if_the_member_responds_again() -> None:
     cluster = Cluster()
     for name in NAMES[:5]:
         cluster.add(name)
     for name in ("kv4", "kv5"):
         cluster.members[name].runs = False
-    todo, rules = planned(cluster, NAMES[:3], POLICY)
+    found, rules = planned(cluster, NAMES[:3], POLICY)
     cluster.members["kv5"].runs = True
-    (_first, last) = todo.stages
-    (obstacle,) = rules.guard(last, cluster.seen(NAMES[:3])).values()
+    (_first, last) = found.stages
+    (obstacle,) = rules.guard(last, cluster.observe(NAMES[:3])).values()
     assert obstacle.reason == "prune_live"
 
 
-def test_all_names_of_a_member_are_matched() -> None:
+def test_scope_and_protect_match_all_names_of_a_member() -> None:
     cluster = Cluster()
     for name in NAMES[:3]:
         cluster.add(name)
     cluster.members["kv3"].runs = False
-    seen = cluster.seen(NAMES[:2])
+    seen = cluster.observe(NAMES[:2])
     assert seen.member_table
     *others, last = seen.member_table.entries
     entries = (*others, last._replace(names=("10.0.0.3",)))
     known = replace(seen, member_table=replace(seen.member_table, entries=entries))
     discovery = Discovery.complete([Node(name) for name in NAMES[:2]])
     for policy in (replace(POLICY, protect=("10.0.0.*",)), replace(POLICY, scope=("kv1", "10.1.*"))):
-        assert not plan(discovery, known, policy, VotingRules(reversible=False), absence=REMEMBERED).prunes
+        assert not plan(discovery, known, policy, VotingRules(reversible=False), absence=WITH_STATE).prunes
     in_scope = replace(POLICY, scope=("10.0.0.3",))
-    assert plan(discovery, known, in_scope, VotingRules(reversible=False), absence=REMEMBERED).prunes
+    assert plan(discovery, known, in_scope, VotingRules(reversible=False), absence=WITH_STATE).prunes
+
+
+def _cluster(voters: int, dead: str = "", learners: tuple[str, ...] = ()) -> Cluster:
+    cluster = Cluster()
+    for name in NAMES[:voters]:
+        cluster.add(name, runs=name != dead)
+    for name in learners:
+        cluster.add(name, voter=False)
+    return cluster
+
+
+def test_unlisted_learners_are_removed_before_an_unlisted_voter() -> None:
+    cluster, desired = _cluster(3, learners=("kv4", "kv5")), ["kv1", "kv3", "kv6"]
+    assert [action.node for action in run(cluster, desired, LIVE)] == ["kv4"]
+    heal(cluster, desired, LIVE)
+    assert sorted(cluster.members) == desired
+
+
+def test_learner_outside_the_scope_still_blocks_an_addition() -> None:
+    found, _rules = planned(_cluster(3, learners=("kv4",)), [*NAMES[:3], "kv5"], replace(LIVE, scope=("kv[1-35]",)))
+    assert [(action.node, action.reason) for action in found.refusals] == [("kv5", "changing")]
+
+
+def test_minority_source_removes_a_dead_member_only_if_it_lists_replacements() -> None:
+    assert not planned(_cluster(3, dead="kv3"), ["kv1"], LIVE)[0].prunes
+    found, _rules = planned(_cluster(3, dead="kv3"), ["kv1", "kv4", "kv5"], LIVE)
+    assert [action.node for action in found.prunes] == ["kv3"]
+    assert ("kv2", "too_few_desired") in [(action.node, action.reason) for action in found.refusals]
