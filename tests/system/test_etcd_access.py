@@ -121,10 +121,10 @@ def test_gateway_that_is_off_is_reported_with_its_setting(tmp_path: Path) -> Non
 
 
 class GrpcPort(socketserver.BaseRequestHandler):
-    """Replies as a port that serves only gRPC does: with an HTTP/2 SETTINGS frame."""
+    """Replies as a port that serves only gRPC does: with an HTTP/2 SETTINGS frame, and then a reset."""
 
     def handle(self) -> None:
-        self.request.recv(65536)
+        self.request.recv(24)
         self.request.sendall(bytes.fromhex("000006040000000000000500004000"))
 
 

@@ -158,13 +158,13 @@ def test_learner_that_is_cut_off_is_reported_and_not_promoted() -> None:
         learner = members.newcomer()
         learner.start_with(start_options(heal(members.made)))
         with network.isolated(learner):
-            # The leader notices the cut only after 5 s, and until then etcd itself would promote the learner.
+            # The leader notices the cut after 5 s at the earliest, and until then etcd would promote the learner.
             start = time.monotonic()
             result = heal(members.made, driver_config=UPDATES)
             assert time.monotonic() - start < 30, "the wait for a learner that is behind"
-            assert (result["changed"], refusals(result)) == (False, {learner.name: "peer_url"})
-            assert "unreachable for its peers" in warnings(result)
-            assert heal(members.made)["steps"] == []
+            assert (result["changed"], result["verdict"]) == (False, "not_whole")
+            assert [step["state"] for step in result["steps"]] in ([], ["failed"])
+            assert f"unreachable for its peers at {learner.peer_url}" in warnings(result)
         wait_until(lambda: heal(members.made)["verdict"] == "whole", 30, "the promotion")
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Members of etcd: read, and replaced, beside what this takes by hand."""
+"""Times reading and replacing etcd members, compared with bare requests and with etcdctl."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.benchmarks.findings import Finding, time_alternately
 from tests.harness.etcd import CLIENT_PORT, Member, Members, etcds
 from tests.harness.waiting import wait_until
 
-_ASKED = (("maintenance/status", b"{}"), ("maintenance/alarm", b'{"action":"GET"}'), ("cluster/member/list", b"{}"))
+_REQUESTS = (("maintenance/status", b"{}"), ("maintenance/alarm", b'{"action":"GET"}'), ("cluster/member/list", b"{}"))
 
 
 def _topology(members: Sequence[Member]) -> dict[str, object]:
@@ -34,23 +34,27 @@ def _topology(members: Sequence[Member]) -> dict[str, object]:
     }
 
 
-def _ask(member: Member) -> None:
+def _send_bare_requests(member: Member, with_metrics: bool) -> None:
+    """Send the requests that the driver sends to one member. It reads the metrics of two members."""
     connection = http.client.HTTPConnection(member.address, CLIENT_PORT, timeout=10)
-    for what, body in _ASKED:
+    for what, body in _REQUESTS:
         connection.request("POST", f"/v3/{what}", body)
+        connection.getresponse().read()
+    if with_metrics:
+        connection.request("GET", "/metrics")
         connection.getresponse().read()
     connection.close()
 
 
-def _replace(members: Members, memory: Path) -> None:
+def _replace(members: Members, state_directory: Path) -> None:
     newcomer = members.newcomer()
     topology = topology_of(_topology([*members[:-1], newcomer]))
-    converge(topology, False, 5, state=open_state(topology, str(memory)))
+    converge(topology, False, 5, state=open_state(topology, str(state_directory)))
     _start(newcomer, members)
-    converge(topology, False, 5, state=open_state(topology, str(memory)))
+    converge(topology, False, 5, state=open_state(topology, str(state_directory)))
 
 
-def _replace_by_hand(members: Members, _memory: Path) -> None:
+def _replace_by_hand(members: Members, _state_directory: Path) -> None:
     first, dead = members[0], members[-1]
     newcomer = members.newcomer()
     listed = _etcdctl(first, "list").splitlines()
@@ -58,19 +62,19 @@ def _replace_by_hand(members: Members, _memory: Path) -> None:
     _etcdctl(first, "remove", number)
     added = _etcdctl(first, "add", newcomer.name, "--learner", f"--peer-urls={newcomer.peer_url}")
     _start(newcomer, members)
-    # It is refused until the newcomer is in sync.
+    # etcd refuses the promotion until the newcomer has caught up.
     wait_until(lambda: bool(_etcdctl(first, "promote", added.split()[1])), 30, "etcd to promote the newcomer")
 
 
 def _etcdctl(member: Member, *command: str) -> str:
-    """What it prints; nothing if etcd refuses the change."""
+    """Return the output of ``etcdctl member``, which is empty if etcd refuses the change."""
     endpoint = f"--endpoints={member.address}:{CLIENT_PORT}"
     done = subprocess.run(["etcdctl", endpoint, "member", *command], capture_output=True, text=True, check=False)
     return done.stdout
 
 
-def _hand_over(members: Members) -> None:
-    """Have the first member lead: an election takes longer than all the rest, and comes by chance."""
+def _make_first_member_leader(members: Members) -> None:
+    """Make the first member the leader. Killing a leader would add an election, which outweighs everything else."""
     first = members[0].call("maintenance/status")["header"]["member_id"]
     for leader in members:
         if leader.leads() and leader is not members[0]:
@@ -87,21 +91,23 @@ def _start(newcomer: Member, members: Members) -> None:
 def findings(quick: bool) -> Iterator[Finding]:
     with etcds(5) as members, ThreadPoolExecutor(5) as pool:
         topology = topology_of(_topology(members))
-        rivals = {
+        lowest_ids = sorted(members, key=lambda member: int(member.id, 16))[:2]
+        with_metrics = [member in lowest_ids for member in members]
+        contenders = {
             "membership_info": lambda: inspect(topology),
-            "as many bare requests, side by side": lambda: list(pool.map(_ask, members)),
+            "as many bare requests, side by side": lambda: list(pool.map(_send_bare_requests, members, with_metrics)),
         }
-        read = time_alternately(rivals, 1 if quick else 20)
+        read = time_alternately(contenders, 1 if quick else 20)
     yield Finding("Read etcd's members", 5, read, goals={"as many bare requests, side by side": 1.5})
-    ways = {"membership": _replace, "etcdctl: remove, add, start, promote": _replace_by_hand}
-    seconds: dict[str, list[float]] = {name: [] for name in ways}
-    with etcds(3) as members, TemporaryDirectory() as memory:
+    methods = {"membership": _replace, "etcdctl: remove, add, start, promote": _replace_by_hand}
+    seconds: dict[str, list[float]] = {name: [] for name in methods}
+    with etcds(3) as members, TemporaryDirectory() as state_directory:
         for _run in range(1 if quick else 5):
-            for name, replace in ways.items():
+            for name, replace in methods.items():
                 members[0].wait_for_changes()
-                _hand_over(members)
+                _make_first_member_leader(members)
                 members[-1].kill()
                 start = time.perf_counter()
-                replace(members, Path(memory))
+                replace(members, Path(state_directory))
                 seconds[name].append(time.perf_counter() - start)
-    yield Finding("Replace a dead member of etcd", 3, seconds, goals={list(ways)[1]: 1.5})
+    yield Finding("Replace a dead member of etcd", 3, seconds, goals={list(methods)[1]: 1.5})

@@ -10,7 +10,7 @@ address. Such a match can keep a member, but never causes a removal.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from functools import cached_property, partial
+from functools import cached_property, lru_cache, partial
 from typing import AbstractSet, Generic, Iterable, Mapping, NamedTuple, Optional, Sequence, TypeVar
 
 from ..._model.addresses import canonical, normalize_host
@@ -86,6 +86,8 @@ class NodePorts(NamedTuple):
 
 
 _NO_PORTS = NodePorts(None, None)
+_endpoint = lru_cache(maxsize=4096)(try_parse_endpoint)
+"""Parses a URL once. Each observation compares the same few URLs many times."""
 R = TypeVar("R", bound=MemberReport)
 
 
@@ -353,12 +355,12 @@ def host_of(node: Node) -> str:
 
 def hosts_in(urls: Iterable[str]) -> tuple[str, ...]:
     """Return the hosts of URLs, each once."""
-    return tuple(dict.fromkeys(one.host for one in map(try_parse_endpoint, urls) if one))
+    return tuple(dict.fromkeys(one.host for one in map(_endpoint, urls) if one))
 
 
 def hosts_and_ports_in(urls: Iterable[str]) -> frozenset[tuple[str, int]]:
     """Return the normalised host and the port of each URL."""
-    return frozenset((normalize_host(one.host), one.port) for one in map(try_parse_endpoint, urls) if one and one.port)
+    return frozenset((normalize_host(one.host), one.port) for one in map(_endpoint, urls) if one and one.port)
 
 
 def ports_in(urls: Iterable[str]) -> frozenset[int]:

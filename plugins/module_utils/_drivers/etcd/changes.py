@@ -21,6 +21,8 @@ from .members import EtcdMembers
 from .replies import Status, id_to_decimal, list_in
 
 _FIRST_POLL, _LAST_POLL = 0.01, 0.5
+_STALLED = 8.0
+"""Seconds without a new entry after which a learner counts as cut off. etcd 3.5 can take minutes to report that."""
 _NOTHING_DONE_CODES = (3, 5, 7, 9, 12, 16)
 """The gRPC status codes that prove that nothing was done. After any other code the change may still be committed."""
 _NOTHING_DONE_TEXTS = ("unhealthy cluster", "no leader", FOR_LEARNER, "not enough started members")
@@ -51,19 +53,25 @@ async def promote(members: EtcdMembers, step: Step, learner: Member, seconds: fl
     """
     via, own = members.gateway(step.via), members.gateway(step.node)
     now = asyncio.get_running_loop().time
-    deadline, poll = now() + seconds, _FIRST_POLL
+    start = advanced_at = now()
+    poll, index = _FIRST_POLL, 0
     committed = await _status_or_none(via, members.seconds)
     while True:
         status = await _status_or_none(own, members.seconds)
         if not committed or not status:
             return Failed(f"{step.action.node if committed else step.action.observer} no longer responds")
-        if (status.details.raft_index or 0) >= (committed.details.raft_index or 0) and await _try_promote(
-            via, learner, members.seconds
-        ):
+        if (status.details.raft_index or 0) > index:
+            index, advanced_at = status.details.raft_index or 0, now()
+        has_caught_up = index >= (committed.details.raft_index or 0)
+        if has_caught_up and await _try_promote(via, learner, members.seconds):
             break
-        if poll == _LAST_POLL and await _is_connected(members, via, learner) is False:
-            return Failed("it is unreachable for its peers, so it cannot catch up")
-        if now() > deadline:
+        is_stalled = not has_caught_up and now() - advanced_at > _STALLED
+        if is_stalled or (poll == _LAST_POLL and await _is_connected(members, via, learner) is False):
+            return Failed(
+                f"it receives no log entries, so it is unreachable for its peers at {','.join(learner.peers)}, unless "
+                "it is loading a snapshot. Check the network and the firewall, and run again"
+            )
+        if now() - start >= seconds:
             return Pending("it is still behind the leader. A later run promotes it once it has caught up")
         await asyncio.sleep(poll)
         poll = min(2 * poll, _LAST_POLL)

@@ -76,7 +76,6 @@ class Connection:
         self.host = host
         self.port = port
         self.names = names
-        self.is_https = tls is not None
         self._tls = tls
         self._http: Optional[http.client.HTTPConnection] = None
         self._worker: Optional[Worker] = None
@@ -205,10 +204,10 @@ class Connection:
             alert = _tls_alert(sock)
             if alert or not _is_hang_up(error):
                 raise NoAnswer(f"the request to {self} failed: {_explain(alert or error)}") from None
-            tls = "" if self.is_https else "If it serves https, set driver_config.tls. "
+            tls = "" if self._tls else "If it serves https, set driver_config.tls. "
             raise ClosedWithoutReply(
-                f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with --listen-client-http-urls, "
-                "set driver_config.client_port to the port of that URL"
+                f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with "
+                "--listen-client-http-urls, set driver_config.client_port to the port of that URL"
             ) from None
 
     def _read_reply(

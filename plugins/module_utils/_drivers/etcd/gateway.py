@@ -25,6 +25,9 @@ _NEEDS_TOKEN = (_NO_USER, "invalid auth token", "revision of auth store is old")
 """etcd's errors for a missing token, an expired token, and a token from before a change of users or roles."""
 _AUTH_IS_OFF = "authentication is not enabled"
 _MAX_QUOTED = 200
+_POLL = 0.02
+_REPLICATION = 2.0
+"""Seconds for a login to be replicated to a learner."""
 _ADVICE = {
     "CommonName of client": (
         "With authentication on, the gateway refuses client certificates that have a common name. Set "
@@ -158,7 +161,14 @@ class Gateway:
         async def has_voter() -> bool:
             return bool(voters)
 
-        await poll_until(has_voter, seconds)  # the members are read concurrently
+        async def accepts_token() -> bool:
+            try:
+                await self._post("maintenance/status", seconds, {})
+            except Refused:
+                return False
+            return True
+
+        await poll_until(has_voter, seconds, _POLL)  # the members are read concurrently
         for known in reversed(tuple(voters)):
             with contextlib.closing(known.copy()) as voter:
                 try:
@@ -166,8 +176,8 @@ class Gateway:
                 except (UnreachableError, Refused):
                     voters[:] = [one for one in voters if one is not known]
                     continue
-            with contextlib.suppress(Refused):  # the voter may belong to another cluster
-                await self._post("maintenance/status", seconds, {})
+            # The learner accepts the token once it has applied the login, unless the voter is in another cluster.
+            if await poll_until(accepts_token, min(seconds, _REPLICATION), _POLL):
                 return
         self._token = None
         raise NoAnswer("it is a learner, which refuses logins, and no listed voter issued a token that it accepts")

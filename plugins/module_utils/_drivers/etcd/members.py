@@ -114,7 +114,7 @@ class EtcdMembers:
 
     async def http_port(self, node: Node, member: Member) -> Optional[HttpPort]:
         """Return a member's two client ports if the one that it advertises serves only gRPC."""
-        gateway, is_https = self.gateway(node), self.place_of(node).is_https
+        gateway, is_https = self.gateway(node), self.connection_key(node).is_https
         advertised = ports_in(url for url in member.clients if url.startswith("https:") == is_https)
         if advertised and gateway.port not in advertised:
             with contextlib.closing(gateway.copy(min(advertised))) as probe, contextlib.suppress(UnreachableError):

@@ -9,12 +9,12 @@ Ids are returned in hexadecimal, as ``etcdctl`` shows and takes them.
 from __future__ import annotations
 
 import re
-from typing import Any, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, Mapping, NamedTuple, Optional
 
 from ..._model.member_table import Details
 from ..common.member_lists import Member
 
-_ACTIVE_PEER_METRIC = re.compile(r'^etcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} 1$', re.MULTILINE)
+_ACTIVE_PEER_METRIC = re.compile(r'\netcd_network_active_peers\{[^}]*Remote="([0-9a-f]{1,16})"[^}]*\} 1$', re.MULTILINE)
 _MAX_MEMBERS = 1000
 
 
@@ -80,14 +80,15 @@ def alarms_in(reply: Mapping[str, Any]) -> frozenset[Alarm]:
 def connected_in(metrics: str) -> frozenset[str]:
     """Return the ids of the peers that a member is connected to, according to its metrics.
 
-    A killed peer is missing at once, and a frozen peer after 5 s. A peer that does not listen at its registered peer
-    URL is missing too, even if it has connected to the member (measured on 3.4.23).
+    A killed peer is missing at once. So is a peer that does not listen at its registered peer URL, even if it has
+    connected to the member. A peer that stops sending is missing after 5 s on 3.4.23, but on 3.5.30 only once its TCP
+    connections fail.
     """
     return frozenset(f"{int(remote, 16):x}" for remote in _ACTIVE_PEER_METRIC.findall(metrics))
 
 
 def _parse_member(member: Any) -> Member:
-    if not isinstance(member, Mapping):
+    if not isinstance(member, dict):
         raise ValueError("a member is not an object")
     return Member(
         _parse_id(member.get("ID")),
@@ -100,7 +101,7 @@ def _parse_member(member: Any) -> Member:
 
 
 def _parse_urls(value: Any) -> tuple[str, ...]:
-    if not isinstance(value, Sequence) or isinstance(value, str) or not all(isinstance(item, str) for item in value):
+    if not isinstance(value, list) or not all(isinstance(item, str) for item in value):
         raise ValueError("a member's URLs are not a list of strings")
     return tuple(value)
 

@@ -109,7 +109,9 @@ class Cluster:
         assert self.has_quorum, f"{action} has cost the cluster its quorum"
 
 
-def planned(cluster: Cluster, desired: list[str], policy: Policy, absence: Absence = WITH_STATE) -> tuple[Plan, VotingRules]:
+def planned(
+    cluster: Cluster, desired: list[str], policy: Policy, absence: Absence = WITH_STATE
+) -> tuple[Plan, VotingRules]:
     rules = VotingRules(reversible=False, drain=policy.drain, min_tolerance=policy.min_tolerance)
     discovery = Discovery.complete([Node(name) for name in desired])
     return plan(discovery, cluster.observe(desired), policy, rules, absence=absence), rules
