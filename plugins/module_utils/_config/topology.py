@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any, Collection, Mapping, Optional, Sequence
 
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -94,6 +95,9 @@ def topology_of(params: Mapping[str, Any]) -> Topology:
     _check_ranges("driver_config", options, driver_config)
     overridden = options.check_nodes(driver_config, _checked_nodes(driver, options, source))
     options.check_source(driver_config, source.strategy, strategy_options)
+    if options.erlang_names and strategy_options.lists_full_names(source.config):
+        # Only a poll shows whether the names have an "@", so the strategy has to check them.
+        source = replace(source, config={**source.config, "erlang_names": True})
     if is_basename_pattern(source.config.get("node_basename")) and driver_config.get("transport") == "port_forward":
         raise OptionError(
             "config.node_basename",

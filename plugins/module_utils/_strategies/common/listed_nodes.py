@@ -39,10 +39,10 @@ def discovery_of(entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], 
         if first is not node:
             reasons.append(f"{first_label} and {label} are both the node {node.name}. List each node once")
     nodes = [node for node, _label in seen.values()]
-    if not config["verbatim"] and any("@" in node.name for node in nodes):
+    if config.get("erlang_names") or (not config["verbatim"] and any("@" in node.name for node in nodes)):
         # A bare address among Erlang node names would make the member at that address look unlisted.
         reasons += [
-            f"{label} is skipped: {node.name!r} has no '@', unlike the other names. Set config.node_basename"
+            f"{label} is skipped: {node.name!r} is not a name such as app@10.0.0.1. Set config.node_basename"
             for node, label in seen.values()
             if "@" not in node.name
         ]

@@ -123,3 +123,11 @@ def test_names_are_verbatim_only_for_a_driver_with_its_own_commands() -> None:
     params = {"strategy": "command", "config": {"argv": ["echo", '["system@10.0.0.1:2552"]']}}
     assert discover(topology_of({**params, "driver": "exec"}).source).names == {"system@10.0.0.1:2552"}
     assert discover(topology_of(params).source).names == {"system@10.0.0.1"}
+
+
+def test_bare_addresses_are_nodes_for_etcd_but_not_for_erlang() -> None:
+    params = {"strategy": "command", "config": {"argv": ["echo", '["10.0.0.1"]']}}
+    assert discover(topology_of({**params, "driver": "etcd"}).source).status == "complete"
+    found = discover(topology_of(params).source)
+    assert (found.status, found.nodes) == ("partial", ())
+    assert "config.node_basename" in found.reasons[0]
