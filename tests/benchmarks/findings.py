@@ -26,6 +26,7 @@ ROWS = (
     "startup",
     "pods",
     "inventory",
+    "inventory_poll",
     "dns",
     "plan",
     "fleet",

@@ -38,6 +38,7 @@ _BASELINES = {
     "Discover pods through Ansible": "kubernetes.core.k8s_info",
     "Discover pods through Ansible: peak memory": "kubernetes.core.k8s_info",
     "Inventory": "the same hosts in static YAML",
+    "Poll an inventory": "ansible-inventory --list",
     "Discover SRV records": "dig +tcp",
     "Plan: a healthy mesh": None,
     "Converge one topology": "ping",
