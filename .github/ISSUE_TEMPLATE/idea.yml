@@ -16,7 +16,7 @@ body:
     id: today
     attributes:
       label: How do you do it today?
-      description: Strategy static and driver exec cover many cases; see the guides to recipes and to the exec driver.
+      description: The strategies inventory and command and the driver exec cover many cases; see the guides to recipes and to the exec driver.
   - type: textarea
     id: safety
     attributes:
