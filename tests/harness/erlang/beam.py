@@ -24,6 +24,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
@@ -116,7 +117,8 @@ class Beam:
         }
         if epmd_port is not None:
             environment["ERL_EPMD_PORT"] = str(epmd_port)
-        self.process = subprocess.Popen(
+        self._spawn = partial(
+            subprocess.Popen,
             [*command, *arguments, "-eval", " ".join(_CONTROL.split())],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -125,7 +127,13 @@ class Beam:
             env=environment,
             start_new_session=True,
         )
+        self.process: subprocess.Popen[bytes] = self._spawn()
         self._unread = b""
+
+    def restart(self) -> None:
+        """Kill the node, and start it again with its files. It is not ready yet when this returns."""
+        self.kill()
+        self.process, self._unread = self._spawn(), b""
 
     def wait_ready(self, timeout: float = 60) -> None:
         """Wait until the node has started, or raise RuntimeError with its output."""

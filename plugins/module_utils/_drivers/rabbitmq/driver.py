@@ -18,6 +18,7 @@ from ..._model.nodes import Node
 from ..._model.observation import Observation, Unreachable
 from ..._model.options import DriverOptions, Option, Topology
 from ..._model.outcomes import Failed, Outcome, Unknown
+from ..._model.readiness import Readiness
 from ..._rules.tables.holds_data import DataTableRules
 from ..base import NOT_QUERIED, max_undesired_queries
 from ..common.beam.driver import BEAM_OPTIONS, check_nodes, check_source
@@ -28,6 +29,7 @@ from ..common.member_lists import Member, MemberReport
 from ..table_driver import Step, TableDriver
 from .changes import Changes
 from .cluster_queries import ClusterQueries
+from .maintenance import drain, read_readiness, revive
 from .observe import ClusterObserver
 from .replies import RUNNING, RabbitView
 from .script_parts import failure_text
@@ -102,6 +104,15 @@ class RabbitDriver(TableDriver[RabbitReport]):
     async def observe(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
         self._beam.renew()
         return await super().observe(desired, in_scope)
+
+    async def read_readiness(self, observation: Observation) -> Readiness:
+        return await read_readiness(self._beam, observation)
+
+    async def hand_over(self, member: str) -> None:
+        await drain(self._beam, member)
+
+    async def undo_hand_over(self, member: str) -> None:
+        await revive(self._beam, member)
 
     async def close(self) -> None:
         await self._beam.close()

@@ -275,6 +275,59 @@ F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions
 F@main = fun (#{}) -> F@definitions() end, F@main(Script@inputs)
 """)
 
+CURRENT_REPLICAS = _link(r"""
+F@connected_members F@is_stream F@queue_label F@mirror_nodes F@replica_nodes F@is_quorum_queue F@poll F@all_queues
+
+F@running_streams = fun (Nodes, Timeout) -> Replies = erpc:multicall(Nodes, supervisor, which_children,
+[osiris_server_sup], Timeout), maps:from_list([{Node, [unicode:characters_to_binary(Id) || {Id, Pid, _, _} <- Children,
+is_pid(Pid)]} || {Node, {ok, Children}} <- lists:zip(Nodes, Replies)]) end, F@raft_position = fun (RaName, Node,
+Timeout) -> case catch ra:local_query({RaName, Node}, fun erlang:is_atom/1, Timeout) of {ok, {{Index, _}, _}, Leader} ->
+{Index, Leader}; _ -> none end end, F@has_vote = fun (RaName, Node, Timeout) -> not erlang:function_exported(ra,
+key_metrics, 1) orelse case rpc:call(Node, ra, key_metrics, [{RaName, Node}], Timeout) of #{} = Metrics ->
+maps:get(membership, Metrics, voter) =:= voter; {badrpc, {'EXIT', {undef, _}}} -> true; _ -> false end end,
+F@current_in_raft = fun (RaName, Nodes, Timeout) -> Positions = [{Node, F@raft_position(RaName, Node, Timeout)} || Node
+<- Nodes], case [Index || {Node, {Index, {_, Leader}}} <- Positions, Leader =:= Node] of [] -> []; LeaderIndexes ->
+Target = lists:max(LeaderIndexes), HasReached = fun({Index, {_, _}}) -> Index >= Target; (_) -> false end, Deadline =
+erlang:monotonic_time(millisecond) + Timeout, [Node || {Node, Position} <- Positions, Position =/= none,
+HasReached(Position) orelse F@poll(fun() -> HasReached(F@raft_position(RaName, Node, Timeout)) end, Deadline),
+F@has_vote(RaName, Node, Timeout)] end end, F@stream_offsets = fun (Writer, Nodes, Timeout) -> State = is_pid(Writer)
+andalso lists:member(node(Writer), Nodes) andalso rpc:call(node(Writer), osiris_writer, query_replication_state,
+[Writer], Timeout), case State of #{} -> maps:map(fun(_, {Offset, _}) -> Offset end, State); _ -> #{} end end,
+F@current_in_stream = fun (Writer, Nodes, Timeout) -> Offsets = fun() -> F@stream_offsets(Writer, Nodes, Timeout) end,
+First = Offsets(), case is_pid(Writer) andalso maps:find(node(Writer), First) of {ok, Target} -> Deadline =
+erlang:monotonic_time(millisecond) + Timeout, HasReached = fun(Node, Found) -> is_map_key(Node, Found) andalso
+maps:get(Node, Found) >= Target end, [Node || Node <- Nodes, HasReached(Node, First) orelse F@poll(fun() ->
+HasReached(Node, Offsets()) end, Deadline)]; _ -> [] end end, F@check_queue = fun (Queue, Running, Timeout) -> {Kind,
+VHost, Name} = F@queue_label(Queue), Replicas = F@replica_nodes(Queue), Leader = amqqueue:get_pid(Queue), case
+{F@is_quorum_queue(Queue), F@is_stream(Queue)} of {true, _} -> {Kind, VHost, Name, Replicas,
+F@current_in_raft(element(1, Leader), Running, Timeout)}; {_, true} -> {Kind, VHost, Name, Replicas,
+F@current_in_stream(Leader, Running, Timeout)}; _ -> {<<"classic">>, VHost, Name, Replicas, Running} end end,
+F@running_replicas = fun (Queue, Nodes, Streams) -> StreamId = F@is_stream(Queue) andalso
+unicode:characters_to_binary(maps:get(name, amqqueue:get_type_state(Queue))), [Node || Node <- F@replica_nodes(Queue),
+lists:member(Node, Nodes), StreamId =:= false orelse lists:member(StreamId, maps:get(Node, Streams, []))] end,
+F@check_service = fun (Kind, RaName, Nodes, Timeout) -> Lists = [Servers || Node <- Nodes, {ok, Servers, _} <- [catch
+ra:members({local, {RaName, Node}}, Timeout)]], Replicas = lists:usort([Node || {_, Node} <- lists:append(Lists)]),
+Running = [Node || Node <- Replicas, lists:member(Node, Nodes)], [{Kind, <<>>, <<>>, Replicas, F@current_in_raft(RaName,
+Running, Timeout)} || Replicas =/= []] end, F@run_concurrently = fun (Checks) -> Monitors = maps:from_list([{Monitor,
+Pid} || Check <- Checks, {Pid, Monitor} <- [spawn_monitor(fun() -> exit({ok, Check()}) end)]]), lists:append([receive
+{'DOWN', Monitor, process, _, Reason} when is_map_key(Monitor, Monitors) -> {ok, Groups} = Reason, Groups end || _ <-
+Checks]) end, F@suspended_nodes = fun (Nodes, Timeout) -> [Node || {Node, {ok, #{} = Listeners}} <- lists:zip(Nodes,
+erpc:multicall(Nodes, ranch, info, [], Timeout)), lists:member(suspended, [Status || #{status := Status} <-
+maps:values(Listeners)])] end, F@main = fun (#{members := Members, store := Store, timeout := Timeout}) -> Nodes =
+F@connected_members(Members), Streams = F@running_streams(Nodes, Timeout), Services = [{<<"coordinator">>,
+rabbit_stream_coordinator}] ++ [{<<"metadata">>, rabbitmq_metadata} || Store =:= khepri], Checks = [fun() ->
+[F@check_queue(Queue, Running, Timeout)] end || Queue <- F@all_queues(), amqqueue:get_exclusive_owner(Queue) =:= none,
+Running <- [F@running_replicas(Queue, Nodes, Streams)]] ++ [fun() -> F@check_service(Kind, RaName, Nodes, Timeout) end
+|| {Kind, RaName} <- Services], {F@run_concurrently(Checks), F@suspended_nodes(Nodes, Timeout)} end,
+F@main(Script@inputs)
+""")
+
+DRAIN = _link(r"""
+F@poll F@wait_until
+
+F@main = fun (_) -> F@wait_until(fun() -> (catch rabbit_maintenance:drain()) =:= ok end) end, F@main(Script@inputs)
+""")
+
 FORGET = _link(r"""
 F@with_change_lock F@connected_members F@all_queues F@is_quorum_queue F@is_stream F@needs_majority F@local_replicas
 F@mirror_nodes F@replica_nodes F@local_problem F@replica_problems F@survey_replicas F@queue_label F@replica_problem
@@ -500,4 +553,9 @@ F@queue_label(Queue)} || Queue <- WithQuorum, Node <- F@replica_nodes(Queue), Pr
 Members, Survey)], Problem =/= none] ++ F@coordinator_problems(Members, Connected), {[Node || Node <- Nodes,
 F@lacks_replica(Node, WithQuorum, Survey, Grow) orelse F@has_pending_replica(Node, Survey)], Problems,
 F@replica_counts(Queues, Connected)} end, F@main(Script@inputs)
+""")
+
+REVIVE = _link(r"""
+
+F@main = fun (_) -> rabbit_maintenance:revive() =:= ok end, F@main(Script@inputs)
 """)

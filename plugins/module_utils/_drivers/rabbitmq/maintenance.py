@@ -1,0 +1,84 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The maintenance of RabbitMQ nodes: reading which replicas have caught up, and draining and reviving a node."""
+
+from __future__ import annotations
+
+from typing import Any, Mapping, cast
+
+from ..._erldist.errors import BadRpc
+from ..._erldist.terms import Atom, parse_node_names
+from ..._model.errors import ClusterError, UnreachableError
+from ..._model.observation import Observation
+from ..._model.readiness import Readiness, ReplicaGroup
+from ..common.beam.members import BeamMembers
+from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
+from .replies import RabbitView
+from .script_parts import failure_text, milliseconds, script_call
+
+_REPLICA_TIMEOUT = 1.0
+"""Seconds for a replica to respond, and again to catch up."""
+_QUERY_TIMEOUT = 15.0
+_CHANGE_TIMEOUT = 120.0
+_SERVICES = {"coordinator": "the stream coordinator", "metadata": "the metadata store"}
+
+
+async def read_readiness(members: BeamMembers, observation: Observation) -> Readiness:
+    """Have one running member check the replicas on all of them."""
+    table = observation.member_table
+    running = table.alive.intersection(observation.views) if table else frozenset()
+    if not running:
+        return Readiness()
+    views = cast(Mapping[str, RabbitView], observation.views)
+    marked = frozenset(name for name in running if views[name].drained)
+    member = min(running - marked or running)
+    inputs = {"members": running, "store": Atom(views[member].store), "timeout": milliseconds(_REPLICA_TIMEOUT)}
+    call = script_call(CURRENT_REPLICAS, "the query for current replicas", **inputs)
+    try:
+        groups, suspended = _parse(await members.call(member, call, _QUERY_TIMEOUT))
+    except (UnreachableError, BadRpc) as error:
+        cause = failure_text(error) if isinstance(error, BadRpc) else error.reason
+        return Readiness((), running - marked, marked, f"the replicas could not be checked on {member}: {cause}")
+    return Readiness(groups, running - marked - suspended, marked | suspended)
+
+
+async def drain(members: BeamMembers, node: str) -> None:
+    await _change(members, node, DRAIN, "the drain")
+
+
+async def revive(members: BeamMembers, node: str) -> None:
+    await _change(members, node, REVIVE, "the revival")
+
+
+async def _change(members: BeamMembers, node: str, script: str, purpose: str) -> None:
+    try:
+        is_done = await members.call(node, script_call(script, purpose), _CHANGE_TIMEOUT) == "true"
+    except BadRpc as error:
+        raise ClusterError(failure_text(error)) from None
+    if not is_done:
+        raise ClusterError(f"{purpose} failed. See the log of {node}")
+
+
+def _parse(answer: Any) -> tuple[tuple[ReplicaGroup, ...], frozenset[str]]:
+    """Parse the result of ``current_replicas.erl``.
+
+    :raises UnreachableError: it is malformed.
+    """
+    try:
+        rows, suspended = answer
+        return tuple(_group(*row) for row in rows), parse_node_names(suspended, "its list of drained nodes")
+    except (TypeError, ValueError, AttributeError):
+        raise UnreachableError("its list of replicas is malformed") from None
+
+
+def _group(kind: bytes, host: bytes, name: bytes, replicas: Any, current: Any) -> ReplicaGroup:
+    kind_text, path = kind.decode(), (host + b"/" + name).decode("utf-8", "replace")
+    is_classic = kind_text == "classic"
+    return ReplicaGroup(
+        _SERVICES.get(kind_text) or f"{'queue' if is_classic else kind_text}:{path}",
+        parse_node_names(replicas, "its list of replicas"),
+        parse_node_names(current, "its list of current replicas"),
+        needs_majority=not is_classic,
+        is_optional=is_classic,
+    )

@@ -1,0 +1,118 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The maintenance of real RabbitMQ nodes that have a quorum queue, a stream and a classic queue."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRequest
+
+from tests.harness.amqp import client
+from tests.harness.erlang.clusters import run_once
+from tests.harness.erlang.rabbitmq import Rabbit, Rabbits, cluster
+from tests.harness.erlang.rabbitmq_runs import params
+from tests.harness.rolling import Writer, maintain_once
+from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
+_RA_NAME = "'%2F_orders'"
+
+
+class Brokers:
+    def __init__(self, nodes: list[Rabbit], memory: Path) -> None:
+        self.nodes = nodes
+        self._memory = memory
+        self._topology = topology_of(params(nodes))
+
+    def maintain(self, node: Rabbit, is_present: bool, wait: float = 120, **options: Any) -> dict[str, Any]:
+        return maintain_once(
+            self._topology, self._memory, MaintenanceRequest(node.address, is_present, wait, **options)
+        )
+
+    def obstacles(self) -> dict[str, str]:
+        """Return why members may not stop, as a controller without the state directory sees it."""
+        answers = run_once(self._topology, inspects=True)["ok_to_stop"]
+        assert answers.keys() == {node.name for node in self.nodes}
+        return {name: str(answer["reasons"]) for name, answer in answers.items() if not answer["ok"]}
+
+    def wait_until_all_may_stop(self) -> None:
+        try:
+            wait_until(lambda: not self.obstacles(), 60, "all replicas to catch up")
+        except AssertionError as error:
+            raise AssertionError(f"{error}: {self.obstacles()}") from None
+
+
+@pytest.fixture
+def brokers(rabbits: Rabbits, tmp_path: Path) -> Iterator[Brokers]:
+    with rabbits(3) as nodes:
+        cluster(nodes)
+        with client(nodes[0].address) as shop:
+            for queue, kind in (("orders", "quorum"), ("log", "stream"), ("local", "classic")):
+                shop.declare(queue, kind)
+        yield Brokers(nodes, tmp_path / "memory")
+
+
+def test_member_may_not_stop_while_another_is_behind_drained_or_dead(brokers: Brokers) -> None:
+    first, second, third = brokers.nodes
+    brokers.wait_until_all_may_stop()
+
+    third.eval(f"sys:suspend({_RA_NAME})")
+    third.suspend_streams()
+    with client(first.address) as shop:
+        shop.publish("orders", b"1")
+        shop.publish("log", b"1")
+    refused = brokers.maintain(second, True, wait=0)
+    assert (refused["changed"], [one["reason"] for one in refused["reasons"]]) == (False, ["no_quorum"])
+    assert all(fact in refused["msg"] for fact in ("queue://orders", "stream://log", third.name)), refused
+    third.eval(f"sys:resume({_RA_NAME})")
+    third.resume_streams()
+
+    begun = brokers.maintain(first, True)
+    assert begun["operations"] == ["record", "hand_over"], begun
+    assert "queue://local" in begun["warnings"][0]
+    assert not first.runs_replica("orders")
+    assert not brokers.maintain(first, True)["changed"]
+    assert f"{first.name} is drained" in brokers.obstacles()[second.name]
+    ended = brokers.maintain(first, False)
+    assert (ended["operations"], ended["reasons"]) == (["undo_hand_over", "clear"], []), ended
+    assert first.runs_replica("orders")
+    with client(first.address) as shop:
+        shop.publish("local", b"1")
+
+    third.kill()
+    wait_until(lambda: brokers.obstacles().keys() == {first.name, second.name}, 60, "only the dead member may stop")
+    assert brokers.maintain(third, True)["operations"] == ["record"]
+    assert "stays in maintenance" in brokers.maintain(third, False, wait=0)["msg"]
+    third.restart()
+    ended = brokers.maintain(third, False)
+    assert ended["operations"] == ["clear"], ended
+    third.wait_ready()
+
+
+def test_rolling_restart_loses_no_confirmed_message(brokers: Brokers) -> None:
+    nodes, confirmed = brokers.nodes, set()
+    for index, node in enumerate(nodes):
+        with client(nodes[index - 1].address) as shop:
+
+            def publish(_server: int, number: int) -> None:
+                for queue in ("orders", "log"):
+                    shop.publish(queue, f"{index}-{number}".encode())  # noqa: B023 - the writer ends with this iteration
+
+            with Writer(1, publish, pause=0.1) as writer:
+                begun = brokers.maintain(node, True)
+                assert begun["operations"] == ["record", "hand_over"], begun
+                assert all(other.runs_replica("orders") for other in nodes if other is not node)
+                node.restart()
+                ended = brokers.maintain(node, False)
+                assert "msg" not in ended, ended
+                node.wait_ready()
+        confirmed |= {f"{index}-{number}".encode() for number in writer.acknowledged}
+    with client(nodes[0].address) as shop:
+        assert confirmed <= set(iter(lambda: shop.take("orders"), None))
+    assert nodes[0].stream_end() >= len(confirmed) - 1
