@@ -282,12 +282,12 @@ F@running_streams = fun (Nodes, Timeout) -> Replies = erpc:multicall(Nodes, supe
 [osiris_server_sup], Timeout), maps:from_list([{Node, [unicode:characters_to_binary(Id) || {Id, Pid, _, _} <- Children,
 is_pid(Pid)]} || {Node, {ok, Children}} <- lists:zip(Nodes, Replies)]) end, F@raft_position = fun (RaName, Node,
 Timeout) -> case catch ra:local_query({RaName, Node}, fun erlang:is_atom/1, Timeout) of {ok, {{Index, _}, _}, Leader} ->
-{Index, Leader}; _ -> none end end, F@has_vote = fun (RaName, Node, Timeout) -> not erlang:function_exported(ra,
-key_metrics, 1) orelse case rpc:call(Node, ra, key_metrics, [{RaName, Node}], Timeout) of #{} = Metrics ->
-maps:get(membership, Metrics, voter) =:= voter; {badrpc, {'EXIT', {undef, _}}} -> true; _ -> false end end,
-F@current_in_raft = fun (RaName, Nodes, Timeout) -> Positions = [{Node, F@raft_position(RaName, Node, Timeout)} || Node
-<- Nodes], case [Index || {Node, {Index, {_, Leader}}} <- Positions, Leader =:= Node] of [] -> []; LeaderIndexes ->
-Target = lists:max(LeaderIndexes), HasReached = fun({Index, {_, _}}) -> Index >= Target; (_) -> false end, Deadline =
+{Index, Leader}; _ -> none end end, F@has_vote = fun (RaName, Node, Timeout) -> case erlang:function_exported(ra,
+key_metrics, 1) of true -> case rpc:call(Node, ra, key_metrics, [{RaName, Node}], Timeout) of #{} = Metrics ->
+maps:get(membership, Metrics, voter) =:= voter; {badrpc, {'EXIT', {undef, _}}} -> true; _ -> false end; false -> true
+end end, F@current_in_raft = fun (RaName, Nodes, Timeout) -> Positions = [{Node, F@raft_position(RaName, Node, Timeout)}
+|| Node <- Nodes], case [Index || {Node, {Index, {_, Leader}}} <- Positions, Leader =:= Node] of [] -> []; LeaderIndexes
+-> Target = lists:max(LeaderIndexes), HasReached = fun({Index, {_, _}}) -> Index >= Target; (_) -> false end, Deadline =
 erlang:monotonic_time(millisecond) + Timeout, [Node || {Node, Position} <- Positions, Position =/= none,
 HasReached(Position) orelse F@poll(fun() -> HasReached(F@raft_position(RaName, Node, Timeout)) end, Deadline),
 F@has_vote(RaName, Node, Timeout)] end end, F@stream_offsets = fun (Writer, Nodes, Timeout) -> State = is_pid(Writer)

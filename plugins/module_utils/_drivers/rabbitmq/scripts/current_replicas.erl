@@ -87,12 +87,16 @@ raft_position(RaName, Node, Timeout) ->
 
 %% Since 3.13, a new replica has no vote until the leader promotes it.
 has_vote(RaName, Node, Timeout) ->
-    not erlang:function_exported(ra, key_metrics, 1)
-        orelse case rpc:call(Node, ra, key_metrics, [{RaName, Node}], Timeout) of
-            #{} = Metrics -> maps:get(membership, Metrics, voter) =:= voter;
-            {badrpc, {'EXIT', {undef, _}}} -> true;  % that node is not upgraded yet
-            _ -> false
-        end.
+    case erlang:function_exported(ra, key_metrics, 1) of
+        true ->
+            case rpc:call(Node, ra, key_metrics, [{RaName, Node}], Timeout) of
+                #{} = Metrics -> maps:get(membership, Metrics, voter) =:= voter;
+                {badrpc, {'EXIT', {undef, _}}} -> true;  % that node is not upgraded yet
+                _ -> false
+            end;
+        false ->
+            true
+    end.
 
 %% Return #{Node => StreamIds} for the stream replicas that run.
 running_streams(Nodes, Timeout) ->
