@@ -5,6 +5,7 @@
 requires_ansible: ">=2.19.0"
 action_groups:
   cluster:
+    - maintenance
     - membership
     - membership_info
     - membership_pause

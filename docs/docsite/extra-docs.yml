@@ -39,6 +39,7 @@ sections:
       - events
   - title: Operating
     toctree:
+      - rolling
       - troubleshooting
       - monitoring
       - report

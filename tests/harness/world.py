@@ -11,6 +11,7 @@
     tell HANDLE publish NAME ...     make DNS list exactly these nodes
     tell HANDLE start_node           start an unconnected, unpublished node, and return its name
     tell HANDLE stop_node NAME       kill a node, but keep it in DNS
+    tell HANDLE restart_node NAME    kill a node, start it again unconnected, and return the peers that it had
     tell HANDLE join                 connect the published nodes, and clear their lost peers
     tell HANDLE hide                 stop the nameserver
     tell HANDLE show                 start the nameserver again
@@ -79,7 +80,7 @@ class Environment:
 
     @property
     def verbs(self) -> dict[str, Callable[..., Any]]:
-        names = ("ask", "publish", "start_node", "stop_node", "join", "hide", "show", "run", "written")
+        names = ("ask", "publish", "start_node", "stop_node", "restart_node", "join", "hide", "show", "run", "written")
         return {name: getattr(self, name) for name in names}
 
     def ask(self) -> dict[str, dict[str, Any]]:
@@ -104,6 +105,13 @@ class Environment:
 
     def stop_node(self, name: str) -> None:
         self._nodes.pop(name).kill()
+
+    def restart_node(self, name: str) -> list[str]:
+        node = self._nodes[name]
+        peers = sorted(node.peers())
+        node.restart()
+        node.wait_ready()
+        return peers
 
     def join(self) -> None:
         join([self._nodes[name] for name in self._published])

@@ -59,6 +59,7 @@ RUN_BY_PAGE = {
     ("quickstart.rst", "shell"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "text"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "yaml"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
+    ("rolling.rst", "text"): "test_rolling.py::test_playbook_of_the_guide_restarts_etcd_without_losing_a_write",
     ("awx.rst", "yaml+jinja"): "test_awx_jobs.py::test_prune_workflow_waits_for_approval",
 }
 _TASKS = "test_role_tasks.py::test_the_documented_tasks_heal_and_then_change_nothing"
@@ -235,7 +236,8 @@ def _table(block: Block, ansible: Ansible) -> None:
 def _member_list(block: Block, ansible: Ansible) -> None:
     """Compare the headings and the quorum line with the real output for such members."""
     members = [member(1, endpoint="x"), member(2), member(3, "dead")]
-    printed = [line.text.split() for line in table_of([parse_result("kv", table_result(members))])]
+    read = parse_result("kv", table_result(members, ok_to_stop={"kv3": {"ok": True}}))
+    printed = [line.text.split() for line in table_of([read])]
     title, headings, *_rows, quorum = (line.split() for line in block.text.splitlines())
     assert [title, headings, quorum] == [*printed[:2], printed[5]]
 

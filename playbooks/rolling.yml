@@ -1,0 +1,57 @@
+---
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Run a task file for each member, one at a time, without losing the quorum: -e rolling_tasks=restart.yml
+- name: Work on the members, one at a time
+  hosts: "{{ 'run' | selfheal.cluster.play_hosts | selfheal.cluster.interruptible }}"
+  gather_facts: false
+  # A failure in one topology also keeps the run from starting on the next.
+  serial: 1
+  strategy: ansible.builtin.linear
+  tasks:
+    # --become is meant for the user's tasks. Another user would have another state directory.
+    - name: Plan the run
+      become: false
+      block:
+        - name: Check the variables and the task file
+          selfheal.cluster.rolling_step:
+            step: check
+            data:
+              tasks: "{{ rolling_tasks | default('') }}"
+          register: __rolling_file
+
+        - name: Read the cluster
+          selfheal.cluster.membership_info:
+          register: __rolling_info
+
+        - name: Read the addresses and attributes of the nodes
+          selfheal.cluster.nodes_info:
+          register: __rolling_source
+
+        - name: Put the members in order
+          selfheal.cluster.rolling_step:
+            step: plan
+            data:
+              info: "{{ __rolling_info }}"
+              nodes: "{{ __rolling_source.nodes }}"
+          register: __rolling_plan
+
+        - name: Start the list of outcomes
+          ansible.builtin.set_fact:
+            __rolling_visits: []
+
+    - name: Work on each member
+      ansible.builtin.include_tasks: tasks/rolling_member.yml
+      loop: "{{ __rolling_plan.members }}"
+      loop_control:
+        loop_var: rolling_node
+        index_var: __rolling_index
+        label: "{{ rolling_node.name }}"
+
+    - name: Show the outcomes
+      selfheal.cluster.rolling_step:
+        step: report
+        data:
+          plan: "{{ __rolling_plan }}"
+          visits: "{{ __rolling_visits }}"

@@ -1,0 +1,113 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the module ``maintenance``. A task that only names its topology takes the options from the inventory."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from contextlib import AbstractContextManager
+from functools import cached_property
+from multiprocessing import parent_process
+from typing import Any
+
+from ansible.errors import AnsibleActionFail, AnsibleError
+
+from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ..module_utils._results.causes import abbreviate_names
+from ..module_utils._state.maintenance import holder_of
+from ..modules.maintenance import COMMAND
+from ..plugin_utils._execution.arguments import arguments_from, request_of
+from ..plugin_utils._execution.fleet import TopologyHost
+from ..plugin_utils._execution.interruption import is_interrupted
+from ..plugin_utils._execution.module_action import ModuleAction
+from ..plugin_utils._execution.runner import run_topologies
+from ..plugin_utils._inventory.controller_paths import with_controller_paths
+from ..plugin_utils._inventory.variables import OWN_VARIABLES_OPTION, check_variables
+
+
+class ActionModule(ModuleAction):
+    module = "selfheal.cluster.maintenance"
+    command = COMMAND
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        self._variables = task_vars or {}
+        result = super().run(tmp, task_vars)
+        if is_interrupted() and not result.get("failed"):  # the next task would stop the member
+            return {**result, "failed": True, "msg": "interrupted. It is safe to run the play again"}
+        return result
+
+    @cached_property
+    def _topology(self) -> TopologyHost | None:
+        """The inventory host that has the topology's options, or None if the task has them all."""
+        variables, given = self._variables, self._task.args
+        if "strategy" in given:
+            return None
+        own_names = (None, variables["inventory_hostname"], self._templar.template(variables.get("topology_name")))
+        if {"topology_strategy", "topology_problem"} & variables.keys() and given.get("topology") in own_names:
+            return TopologyHost(variables["inventory_hostname"], variables, self._templar)
+        name, known = str(given.get("topology")), variables["groups"].get("topologies", ())
+        if name not in known:
+            problem = f"the inventory has no topology {name!r}" if given.get("topology") else "is required"
+            advice = f"The inventory has {abbreviate_names(known)}" if known else "Add its .cluster.yml file with -i"
+            raise AnsibleActionFail(f"topology: {problem}. {advice}, or give the task the arguments of membership")
+        # The play's variables may hold the topology's secrets.
+        shared = {key: value for key, value in variables.items() if not key.startswith(("topology_", "ansible_become"))}
+        own = {**shared, **variables["hostvars"].raw_get(name)}
+        return TopologyHost(name, own, self._templar.copy_with_new_env(available_variables=own))
+
+    @property
+    def _is_redirected(self) -> bool:
+        """Whether the task is on another host than its topology, and so must not use its own connection."""
+        target = self._task.delegate_to or self._variables["inventory_hostname"]
+        return self._topology is not None and self._topology.name != target
+
+    @property
+    def _is_local(self) -> bool:
+        return self._is_redirected or super()._is_local
+
+    def _configuration_problem(self, variables: Mapping[str, Any]) -> str | None:
+        host = self._topology
+        if not host:
+            return None
+        subject = f"topology {host.name!r}"
+        if "topology_list_nodes_tasks" in host.variables:
+            return f"{subject}: maintenance needs a driver, and does not work with list_nodes_tasks"
+        if self._is_redirected:
+            if host.resolve("ansible_connection") != "local" or host.resolve("ansible_become"):
+                return (
+                    f"{subject}: its runs use become or a remote connection, and so have their own state directory. "
+                    f"Add delegate_to: {host.name} to this task"
+                )
+            if self._task.async_val:
+                return f"{subject}: async works only together with delegate_to: {host.name}"
+        return host.variables.get("topology_problem") or check_variables(
+            subject, host.variables, lambda: host.resolve(OWN_VARIABLES_OPTION)
+        )
+
+    def _module_arguments(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        ansible, host = parent_process(), self._topology
+        given = {"holder": holder_of((ansible and ansible.pid) or os.getpid()), **self._task.args}
+        if not host:
+            return given
+        given.pop("topology", None)
+        try:
+            options = [option for option in TOPOLOGY_SPEC if option not in given]
+            arguments = {**arguments_from(host.name, host.variables, options, host.resolve), **given}
+        except AnsibleError as error:
+            raise AnsibleActionFail(f"topology {host.name!r}: {error}") from None
+        if host.resolve("ansible_connection") != "local":
+            return arguments
+        return with_controller_paths(arguments, host.resolve("topology_directory") or self._loader.get_basedir())
+
+    def _run_module(
+        self, arguments: dict[str, Any], variables: dict[str, Any], events: AbstractContextManager[Any]
+    ) -> dict[str, Any]:
+        if not self._is_redirected:
+            return super()._run_module(arguments, variables, events)
+        try:
+            request = request_of(arguments, self.command.spec, self._task.check_mode)
+        except (TypeError, ValueError) as error:
+            return {"failed": True, "msg": str(error)}
+        return run_topologies(self.command, {"": request}, self._loader.get_basedir(), events)[""]

@@ -1,0 +1,86 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the steps of the playbook ``rolling`` that surround the work on the members."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ansible.errors import AnsibleError
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+
+from ..module_utils._config.values import duration_of, list_of
+from ..module_utils._model.errors import OptionError
+from ..module_utils._private_api import hide_task_source
+from ..plugin_utils._execution.rolling import failure_message, inventory_host_of, order_of, report_lines, resume_option
+from ..plugin_utils._report.table import TableLine
+from ..plugin_utils._report.terminal import print_lines
+
+
+class ActionModule(ActionBase):
+    _requires_connection = False
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        super().run(tmp, task_vars)
+        hide_task_source(self._task)  # our playbook's source lines would not help the user
+        self._variables = task_vars or {}
+        steps: dict[str, Callable[..., Any]] = {"check": self._check, "plan": self._plan, "report": self._report}
+        try:
+            return {"changed": False, **steps[self._task.args["step"]](**self._task.args.get("data", {}))}
+        except OptionError as error:
+            return {"failed": True, "msg": f"topology {self._topology!r}: {error}"}
+
+    @property
+    def _topology(self) -> str:
+        return str(self._variables["inventory_hostname"])
+
+    def _value(self, name: str) -> Any:
+        return self._templar.template(self._variables.get(name))
+
+    def _check(self, tasks: Any) -> Mapping[str, Any]:
+        """Validate the playbook's variables before any member is touched, and return the path of the task file."""
+        if "rolling_node" in self._variables:
+            raise OptionError("rolling_node", "is set by the playbook. To leave out members, use rolling_skip")
+        if "topology_list_nodes_tasks" in self._variables:
+            raise OptionError("list_nodes_tasks", "the playbook rolling needs a driver instead of task files")
+        for name in ("rolling_wait_timeout", "rolling_expires_after"):
+            if name in self._variables:
+                duration_of(name, self._value(name))
+        if not tasks or not isinstance(tasks, str):
+            raise OptionError("rolling_tasks", "must name one task file, as in -e rolling_tasks=restart.yml")
+        directories = filter(None, (os.getcwd(), self._value("topology_directory")))
+        paths = list(dict.fromkeys(os.path.join(one, os.path.expanduser(tasks)) for one in directories))
+        path = next(filter(os.path.isfile, paths), None)
+        if not path:
+            raise OptionError("rolling_tasks", f"there is no file {' or '.join(paths)}")
+        try:
+            content = self._loader.load_from_file(path, cache="none")
+        except AnsibleError as error:
+            raise OptionError("rolling_tasks", f"{path} cannot be read: {error}") from None
+        entries = content if isinstance(content, list) else []
+        if not entries or not all(isinstance(one, dict) and "hosts" not in one for one in entries):
+            raise OptionError("rolling_tasks", f"{path} must be a list of tasks, not a playbook or an empty file")
+        return {"path": path}
+
+    def _plan(self, info: Mapping[str, Any], nodes: list[Mapping[str, Any]]) -> Mapping[str, Any]:
+        given = self._value("rolling_skip") or []
+        skipped = list_of(map(str, given if isinstance(given, list) else [given]))
+        ordered, left_out = order_of(info, nodes, skipped)
+        for name in sorted(left_out.keys() - set(skipped)):
+            Display().warning(f"topology {self._topology!r}: {name} is {left_out[name]}")
+        groups = self._variables["groups"]
+        hosts = [host for host in groups["all"] if host not in groups["topologies"]]
+        members = [{**node, "host": inventory_host_of(node, self._topology, hosts)} for node in ordered]
+        plan = {"members": members, "left_out": left_out, "skip": skipped}
+        return {**plan, "resume": [resume_option(plan, done) for done in range(len(members))]}
+
+    def _report(self, plan: Mapping[str, Any], visits: list[Mapping[str, Any]]) -> Mapping[str, Any]:
+        lines = (f"  {line}" for line in report_lines(plan, visits, self._task.check_mode))
+        print_lines([TableLine(line) for line in (f"{self._topology}: rolling run", *lines)])
+        if visits and visits[-1].get("failure"):
+            return {"failed": True, "msg": f"topology {self._topology!r}: {failure_message(plan, visits)}"}
+        return {}

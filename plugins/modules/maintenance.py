@@ -1,0 +1,239 @@
+#!/usr/bin/python
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The module that waits until a member may stop, and later until it is back."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: maintenance
+short_description: Wait until a cluster member may stop, and later until it is back
+version_added: 0.1.0
+author:
+  - The selfheal.cluster maintainers (@selfheal)
+description:
+  - Call it with O(state=present) before you restart or upgrade a member, and with O(state=absent) afterwards. The
+    module does not stop or start anything itself.
+  - An etcd member may stop if the other voters that have caught up form a quorum, and O(policy.min_tolerance) holds.
+  - For RabbitMQ, the metadata store, the stream coordinator and every quorum queue and stream must also keep a majority
+    of replicas that have caught up.
+  - A node of a mesh may stop if the other nodes are connected, and O(policy.min_nodes) holds.
+  - A member that is already down may stop.
+  - One member of a member table is in maintenance at a time. M(selfheal.cluster.membership) never prunes a member in
+    maintenance, and makes no other change to its table.
+  - The record of a maintenance is in the state directory (O(memory)). Runs that use another state directory see only
+    what the cluster itself shows.
+  - Give the arguments of M(selfheal.cluster.membership), or only O(topology) with the name of a topology in the
+    inventory. With only the name, the module runs on the controller, whichever host the play is on.
+extends_documentation_fragment:
+  - selfheal.cluster.discovery
+  - selfheal.cluster.membership
+  - selfheal.cluster.attributes
+  - selfheal.cluster.attributes.action_group
+  - selfheal.cluster.attributes.in_process
+options:
+  node:
+    description:
+      - The member, by any of its names, such as its node name, host, address or id. It must match exactly one member.
+    type: str
+    required: true
+  state:
+    description:
+      - V(present) waits until the member may stop, records that it is in maintenance, and hands over its work. An etcd
+        leader transfers its leadership, and a RabbitMQ node is drained.
+      - V(absent) undoes the drain, connects the node of a mesh again, waits until the member runs and has caught up,
+        and deletes the record.
+    type: str
+    choices: [present, absent]
+    default: present
+  wait_timeout:
+    description:
+      - How long to wait, such as V(90s) or V(1h). After that the task fails and names the cause. V(0) checks once.
+      - After a timeout, O(state=present) has changed nothing, and O(state=absent) leaves the member in maintenance.
+    type: str
+    default: 10m
+  expires_after:
+    description:
+      - The time after which the record expires, so that a forgotten record does not block changes for ever. Choose more
+        than the work on one member takes. Each call with O(state=present) renews the record.
+    type: str
+    default: 1h
+  force:
+    description:
+      - With O(state=present), go on with a warning although the stop is not safe. Use it where a stop can never be
+        safe, such as in a cluster with one member. The module still waits for the maintenance of another member.
+      - With O(state=absent), delete the record with a warning although the member is not back.
+    type: bool
+    default: false
+  events_file:
+    description:
+      - A file to which the progress of a wait is appended, as JSON lines. The progress is also shown on the terminal if
+        the module runs on the controller.
+    type: path
+  holder:
+    description:
+      - Identifies the Ansible process, so that a second play waits while the first has the member in maintenance. The
+        action plugin sets it.
+    type: str
+    default: ""
+attributes:
+  check_mode:
+    description: Can run in check mode and return changed status prediction without modifying target.
+    support: full
+    details:
+      - Check mode does not wait. It fails at once if a real run would have to wait.
+  diff_mode:
+    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
+    support: none
+  idempotent:
+    description: When run twice in a row outside check mode, with the same arguments, the second invocation indicates
+      no change.
+    support: full
+seealso:
+  - module: selfheal.cluster.membership_info
+  - ref: ansible_collections.selfheal.cluster.docsite.rolling
+    description: Rolling restarts and upgrades.
+"""
+
+EXAMPLES = r"""
+- name: Upgrade RabbitMQ, one member at a time
+  hosts: rabbitmq
+  serial: 1
+  tasks:
+    - name: Wait until this member may stop, and drain it
+      selfheal.cluster.maintenance:
+        topology: queue
+        node: "{{ inventory_hostname }}"
+        state: present
+
+    - name: Upgrade the package
+      ansible.builtin.apt:
+        name: rabbitmq-server=4.2.5-1
+
+    - name: Wait until this member has caught up
+      selfheal.cluster.maintenance:
+        topology: queue
+        node: "{{ inventory_hostname }}"
+        state: absent
+
+- name: Begin a maintenance without an inventory of topologies
+  hosts: localhost
+  tasks:
+    - name: Wait until kv2 may stop
+      selfheal.cluster.maintenance:
+        topology: kv
+        strategy: static
+        config:
+          nodes: [kv1.example.net, kv2.example.net, kv3.example.net]
+        driver: etcd
+        node: kv2.example.net
+        wait_timeout: 2m
+"""
+
+RETURN = r"""
+debug_log:
+  description: The debug log, with each observation and the cause of each wait. Secrets are masked.
+  returned: with C(-vvv) or more, also on failure
+  type: list
+  elements: str
+  sample:
+    - "2026-11-22T14:03:07.412Z queue: hand_over rabbit@mq2"
+node:
+  description: The name of the member in results and messages, or V(none) if the cluster was not read.
+  returned: unless an option is invalid
+  type: str
+  sample: rabbit@mq2
+operations:
+  description:
+    - What the module changed, or would change in check mode, in order.
+    - V(record) and V(clear) write and delete the record. V(hand_over) and V(undo_hand_over) move work off the member
+      and let it serve again. V(connect) links the node of a mesh.
+  returned: unless an option is invalid
+  type: list
+  elements: str
+  sample: [record, hand_over]
+reasons:
+  description: What still blocked the module when it failed. It is empty on success.
+  returned: unless an option is invalid
+  type: list
+  elements: dict
+  sample:
+    - reason: no_quorum
+      detail: "without kv1, 1 of 3 voters would run, and the quorum is 2. Down or behind: kv3"
+  contains:
+    reason:
+      description: A reason code, such as V(no_quorum), V(min_tolerance), V(maintenance) or V(changing).
+      type: str
+    detail:
+      description: The explanation for users.
+      type: str
+until:
+  description: When the member's record expires, in UTC, or V(none) if it has no record.
+  returned: unless an option is invalid
+  type: str
+  sample: "2026-11-22T15:03:07Z"
+waited:
+  description: The seconds that the call took.
+  returned: unless an option is invalid
+  type: float
+  sample: 2.4
+"""
+
+from ..module_utils._config.argument_spec import TOPOLOGY_SPEC
+from ..module_utils._config.topology import topology_of
+from ..module_utils._config.values import duration_of
+from ..module_utils._model.errors import OptionError
+from ..module_utils._model.results import ModuleResult
+from ..module_utils._module import Command, Request, run
+from ..module_utils._reconcile.maintenance import MaintenanceRequest, maintain
+from ..module_utils._results.events_file import EventsFile
+from ..module_utils._state.directory import topology_directory
+from ..module_utils._state.topology_state import TopologyState
+
+_MAX_EXPIRY = 366 * 86400.0
+
+
+def run_module(request: Request) -> ModuleResult:
+    params = request.params
+    topology = topology_of(params)
+    if not (params["node"] or "").strip():
+        raise OptionError("node", "is empty. Give the name, host or address of one member")
+    maintenance = MaintenanceRequest(
+        params["node"].strip(),
+        params["state"] == "present",
+        duration_of("wait_timeout", params["wait_timeout"]),
+        duration_of("expires_after", params["expires_after"], least=1.0, most=_MAX_EXPIRY),
+        params["force"],
+        params["holder"],
+        request.check_mode,
+    )
+    state = TopologyState(topology, topology_directory(params["memory"], topology))
+    if state.store.file_problem:  # it may hold the record of another member
+        raise OptionError("memory", state.store.file_problem)
+    return maintain(
+        topology, maintenance, state, EventsFile(topology.name, params["events_file"], request.masked).append
+    )
+
+
+COMMAND = Command(
+    {
+        **TOPOLOGY_SPEC,
+        "node": {"type": "str", "required": True},
+        "state": {"type": "str", "default": "present", "choices": ["present", "absent"]},
+        "wait_timeout": {"type": "str", "default": "10m"},
+        "expires_after": {"type": "str", "default": "1h"},
+        "force": {"type": "bool", "default": False},
+        "events_file": {"type": "path"},
+        "holder": {"type": "str", "default": ""},
+    },
+    run_module,
+)
+
+
+def main() -> None:
+    run(COMMAND)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,55 @@
+#!/usr/bin/python
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The documentation of the action plugin ``rolling_step``."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: rolling_step
+short_description: Internal - a step of the playbook rolling
+version_added: 0.1.0
+author:
+  - The selfheal.cluster maintainers (@selfheal)
+description:
+  - For the playbook C(selfheal.cluster.rolling) only. It may change in any release.
+options:
+  step:
+    description:
+      - V(check) validates the playbook's variables, V(plan) puts the members in order, and V(report) prints the table
+        of outcomes.
+    type: str
+    choices: [check, plan, report]
+    required: true
+  data:
+    description: The results of earlier tasks that the step needs.
+    type: dict
+attributes:
+  check_mode:
+    description: Can run in check mode and return changed status prediction without modifying target.
+    support: full
+  diff_mode:
+    description: Will return details on what has changed (or possibly needs changing in check mode), when in diff mode.
+    support: none
+  platform:
+    description: Platforms that the module runs on.
+    support: full
+    platforms: posix
+"""
+
+EXAMPLES = r"""
+- name: Restart the members of a cluster, one at a time
+  ansible.builtin.import_playbook: selfheal.cluster.rolling
+  vars:
+    rolling_tasks: restart.yml
+"""
+
+RETURN = r"""
+members:
+  description: The nodes to work on, in order.
+  returned: for O(step=plan)
+  type: list
+  elements: dict
+  sample: [{name: kv1, address: 10.0.2.1, host: kv.kv1}]
+"""

@@ -1,0 +1,230 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The playbook ``rolling`` and the module ``maintenance`` on real etcd and Erlang nodes, as the guide shows them."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import signal
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from tests.harness.ansible.background import run_playbook
+from tests.harness.ansible.command import AS_MODULE, Ansible, Run, result_of
+from tests.harness.docs.code_blocks import files, guide
+from tests.harness.erlang.beam import COOKIE, Beam, beams, is_whole, join, write_cookie
+from tests.harness.etcd import Member, Members, etcds
+from tests.harness.rolling import etcd_numbers, etcd_writer, service_hosts
+from tests.harness.waiting import wait_until
+
+ROLLING, OWN_PLAY, GIVE_UP = (shlex.split(block.text) for block in guide("rolling") if block.language == "shell")
+MAINTENANCE = "selfheal.cluster.maintenance"
+
+
+class Etcd:
+    """The guide's files and a real cluster, whose members are killed as in a reboot and started without a wait.
+
+    ``unsafe``: the members that were killed while another was not healthy. ``after_kill``: replaces a member's start.
+    """
+
+    def __init__(self, ansible: Ansible, members: Members, stack: ExitStack) -> None:
+        self.ansible, self.members = ansible, members
+        self.unsafe: list[str] = []
+        self.after_kill: dict[str, Callable[[], object]] = {}
+        for name, text in files(guide("rolling")).items():
+            content = re.sub(r"10\.0\.2\.(\d)", lambda found: members[int(found[1]) - 1].address, text)
+            (ansible.home / name).write_text(content)
+        restarts = {f"kv.{member.name}": partial(self._restart, member) for member in members}
+        self._restarted = stack.enter_context(service_hosts(ansible.home, restarts))
+        for member in members[1:]:
+            if member.leads():
+                member.call("maintenance/transfer-leadership", targetID=str(int(members[0].id, 16)))
+        wait_until(members[0].leads, 10, "kv1 to lead")
+
+    def _restart(self, member: Member) -> None:
+        others = [other for other in self.members if other is not member]
+        if not member.ended() and not all(other.is_healthy() for other in others):
+            self.unsafe.append(member.name)
+        member.kill()
+        self.after_kill.pop(member.name, member.start)()
+
+    @property
+    def restarted(self) -> list[str]:
+        return [host.removeprefix("kv.") for host in self._restarted]
+
+    def rolling(self, *arguments: str) -> Run:
+        return self.ansible.run(*ROLLING, *arguments)
+
+    def ok_to_stop(self) -> Any:
+        run = self.ansible.run("ansible", "-i", "app.cluster.yml", "kv", "-m", "selfheal.cluster.membership_info")
+        return result_of(run.ok())["ok_to_stop"]
+
+
+@pytest.fixture
+def etcd(ansible: Ansible) -> Iterator[Etcd]:
+    """Yield the cluster. Afterwards, check that no stop was unsafe and no acknowledged write was lost."""
+    with etcds(3) as members, ExitStack() as stack:
+        cluster = Etcd(ansible, members, stack)
+        with etcd_writer(members, pause=0.1) as writer:
+            yield cluster
+        assert cluster.unsafe == []
+        assert writer.acknowledged.keys() <= etcd_numbers(members[0])
+
+
+def outcomes(output: str) -> dict[str, str]:
+    """Parse the final table."""
+    rows = re.findall(r"^  (\S+) +(?:-|[\d.]+ s) +(?:-|[\d.]+ s) +(.+)$", output, re.MULTILINE)
+    return dict(rows)
+
+
+def test_playbook_of_the_guide_restarts_etcd_without_losing_a_write(etcd: Etcd) -> None:
+    term = int(etcd.members[0].call("maintenance/status")["raftTerm"])
+    run = etcd.rolling().ok()
+    (shown,) = (block.text for block in guide("rolling") if block.language == "text")
+    assert re.sub(r"\d+\.\d s +", "", shown) in re.sub(r"\d+\.\d s +", "", run.stdout)
+    assert etcd.restarted == ["kv2", "kv3", "kv1"]
+    assert [line["result"]["operations"] for line in run.results if line["action"] == MAINTENANCE] == [
+        *(["record"], ["clear"]) * 2,
+        ["record", "hand_over"],
+        ["clear"],
+    ]
+    assert int(etcd.members[0].call("maintenance/status")["raftTerm"]) > term
+
+
+@pytest.mark.long
+def test_play_of_the_guide_waits_for_a_lagging_member_and_then_restarts_all(etcd: Etcd) -> None:
+    etcd.members[2].freeze()
+    with run_playbook(etcd.ansible, *OWN_PLAY[1:]) as running:
+        assert running.shows("kv1 may not stop yet"), running.output
+        assert running.shows("behind: kv3"), running.output
+        assert etcd.restarted == []
+        etcd.members[2].thaw()
+        assert running.shows("PLAY RECAP", 120), running.output
+        running.ends()
+    assert (running.process.returncode, etcd.restarted) == (0, ["kv1", "kv2", "kv3"])
+
+
+@pytest.mark.long
+def test_dead_member_comes_first_and_blocks_the_others_until_it_is_back(etcd: Etcd) -> None:
+    etcd.members[2].kill()
+    predicted = outcomes(etcd.rolling("--check").ok().stdout)
+    assert list(predicted.items()) == [
+        ("kv3", "may stop now"),
+        *((name, "would wait: no_quorum") for name in ("kv2", "kv1")),
+    ]
+    skipping = etcd.rolling("-e", "rolling_skip=kv3", "-e", "rolling_wait_timeout=1")
+    assert (skipping.code, outcomes(skipping.stdout)["kv2"], etcd.restarted) == (2, "not stopped", [])
+    assert "behind: kv3" in skipping.text
+    etcd.rolling().ok()
+    assert etcd.restarted == ["kv3", "kv2", "kv1"]
+
+
+@pytest.mark.long
+def test_member_that_does_not_return_stops_the_run_and_can_be_given_up(etcd: Etcd) -> None:
+    etcd.after_kill["kv2"] = lambda: None
+    run = etcd.rolling("-e", "rolling_wait_timeout=2")
+    assert (run.code, outcomes(run.stdout)) == (2, {"kv2": "not back", "kv3": "not started", "kv1": "not started"})
+    assert "kv2 stays in maintenance" in run.text
+    answers = etcd.ok_to_stop()
+    assert answers["kv2"]["maintenance_until"]
+    assert [one["reason"] for one in answers["kv1"]["reasons"]] == ["maintenance", "no_quorum"]
+    assert result_of(etcd.ansible.run(*GIVE_UP).ok())["operations"] == ["clear"]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL], ids=["ctrl-c", "sigkill"])
+def test_interrupted_run_resumes_with_the_option_that_it_printed(etcd: Etcd, number: int) -> None:
+    etcd.after_kill["kv3"] = lambda: None
+    with run_playbook(etcd.ansible, *ROLLING[1:]) as running:
+        assert running.shows("kv3 is not back yet", 120), running.output
+        running.descendants()
+        os.killpg(running.process.pid, number)
+        output = running.ends()
+    if number == signal.SIGINT:
+        assert outcomes(output) == {"kv2": "done", "kv3": "not back", "kv1": "not started"}
+    (option,) = set(re.findall(r"-e (rolling_skip=[\w,]+)", output))
+    etcd.rolling("-e", option).ok()
+    assert etcd.restarted == ["kv2", "kv3", "kv3", "kv1"]
+
+
+@pytest.mark.long
+def test_two_plays_at_once_stop_one_member_at_a_time(etcd: Etcd) -> None:
+    with run_playbook(etcd.ansible, *ROLLING[1:]) as one, run_playbook(etcd.ansible, *ROLLING[1:]) as other:
+        for running in (one, other):
+            assert running.shows("PLAY RECAP", 180), running.output
+            running.ends()
+    assert (one.process.returncode, other.process.returncode) == (0, 0), one.output + other.output
+    assert sorted(etcd.restarted) == ["kv1", "kv1", "kv2", "kv2", "kv3", "kv3"]
+    assert "in maintenance" in one.output + other.output
+
+
+@pytest.mark.long
+def test_mistakes_get_one_error_and_touch_no_member(etcd: Etcd) -> None:
+    for variable, expected in {
+        "rolling_tasks=restrat.yml": "rolling_tasks: there is no file",
+        "rolling_tasks=upgrade.yml": "not a playbook",
+        "rolling_wait_timeout=soon": "rolling_wait_timeout: 'soon' is not a duration",
+        "rolling_skip=kv4": "rolling_skip: kv4 is not a member",
+    }.items():
+        run = etcd.rolling("-e", variable)
+        assert (run.code, run.output.count("[ERROR]")) == (2, 1), run.output
+        assert expected in run.text
+    mistakes = [{"topology": "kvv", "node": "kv1"}, {"topology": "kv", "node": "kv4"}, {"topology": "kv"}]
+    tasks = [{MAINTENANCE: options, "ignore_errors": True} for options in mistakes]
+    run = etcd.ansible.playbook(
+        [{"hosts": "localhost", "gather_facts": False, "tasks": tasks}], "-i", "app.cluster.yml"
+    )
+    for line, expected in zip(run.results, ("no topology 'kvv'", "'kv4' matches no member", "required"), strict=True):
+        assert expected in line["result"]["msg"]
+    assert etcd.restarted == []
+
+
+@pytest.mark.long
+def test_module_runs_on_the_controller_for_a_remote_host_and_as_a_packed_module(etcd: Etcd) -> None:
+    options = yaml.safe_load((etcd.ansible.home / "app.cluster.yml").read_text())["topologies"]["kv"]
+    # Any use of the host's connection would fail.
+    remote = {"ansible_connection": "ssh", "ansible_ssh_executable": "/bin/false", "ansible_become": True}
+    tasks = [
+        {MAINTENANCE: {"topology": "kv", "node": etcd.members[1].address}, "vars": remote},
+        {MAINTENANCE: {"topology": "kv", **options, "node": etcd.members[1].id, "state": "absent"}, **AS_MODULE},
+    ]
+    run = etcd.ansible.playbook([{"hosts": "kv.kv2", "gather_facts": False, "tasks": tasks}], "-i", "app.cluster.yml")
+    results = [(line["result"]["node"], line["result"]["operations"]) for line in run.ok().results]
+    assert results == [("kv2", ["record"]), ("kv2", ["clear"])]
+
+
+@pytest.mark.long
+def test_erlang_nodes_are_connected_again_before_the_next_one_stops(ansible: Ansible, tmp_path: Path) -> None:
+    peers_at_stop = []
+
+    def restart(node: Beam) -> None:
+        peers_at_stop.append(len(node.peers()))
+        node.restart()
+
+    with beams(3) as nodes:
+        join(nodes)
+        topology = {
+            "strategy": "static",
+            "config": {"nodes": [node.name for node in nodes]},
+            "driver_config": {"cookie_file": str(write_cookie(tmp_path, COOKIE)), "port": nodes[0].port},
+            "policy": {"min_nodes": 2},
+        }
+        inventory = {"plugin": "selfheal.cluster.nodes", "topologies": {"kv": topology}}
+        (tmp_path / "app.cluster.yml").write_text(yaml.safe_dump(inventory))
+        (tmp_path / "restart.yml").write_text(files(guide("rolling"))["restart.yml"])
+        with service_hosts(tmp_path, {f"kv.{node.name}": partial(restart, node) for node in nodes}):
+            run = ansible.run(*ROLLING).ok()
+        assert outcomes(run.stdout) == {node.name: "done" for node in nodes}
+        assert peers_at_stop == [2, 2, 2]
+        for node in nodes:
+            node.wait_ready()
+        assert is_whole(nodes)
