@@ -92,7 +92,7 @@ class Changes:
             layout.running,
             seed=Atom(member.observer),
             is_listed=node in member.peers and member.store != KHEPRI,
-            digest=layout.views[node].digest,
+            compared=list(layout.views[node].fingerprints),
             timeout=_WAIT,
         )
         return problem_in(result, node)

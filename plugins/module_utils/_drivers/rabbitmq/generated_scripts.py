@@ -32,8 +32,6 @@ F@definition = fun (Kind, Name, Value) -> {Kind, Name, erlang:phash2(F@canonical
 F@definitions = fun () -> F@virtual_host_definitions() ++ F@user_definitions() ++ F@parameter_definitions() ++
 F@topology_definitions() end,
 
-F@definitions_digest = fun (Definitions) -> erlang:phash2(lists:sort(Definitions), 1 bsl 32) end,
-
 F@delete_stream_replica = fun (Stream, Node) -> rabbit_stream_coordinator:delete_replica(maps:get(name,
 amqqueue:get_type_state(Stream)), Node) end,
 
@@ -53,6 +51,8 @@ F@find_queue = fun (VHost, Name) -> [Queue || {ok, Queue} <- [rabbit_amqqueue:lo
 end,
 
 F@find_quorum_queue = fun (VHost, Name) -> [Queue || Queue <- F@find_queue(VHost, Name), F@is_quorum_queue(Queue)] end,
+
+F@fingerprints = fun (Definitions) -> [erlang:phash2(Definition, 1 bsl 32) || Definition <- Definitions] end,
 
 F@has_db_cluster = fun () -> erlang:function_exported(rabbit_db_cluster, join, 2) end,
 
@@ -391,7 +391,7 @@ rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Error -> Error end en
 JOIN = _link(r"""
 F@with_change_lock F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients
 F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes F@is_quorum_queue F@is_stream
-F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data F@definitions_digest F@canonical F@definition
+F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data F@fingerprints F@canonical F@definition
 F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions F@queue_properties F@topology_definitions
 F@definitions F@end_maintenance
 
@@ -409,20 +409,20 @@ rabbit:start() end end, F@if_ok = fun (ok, Next) -> Next(); (Error, _) -> Error 
 (MajorVersion, IsListed, Seed, Timeout) -> Forget = fun() -> F@forget_this_node(Seed, Timeout) end, Join = fun() ->
 F@join_cluster(Seed) end, case {MajorVersion, IsListed} of {$3, false} -> F@while_stopped(Join); {$3, true} ->
 F@while_stopped(fun() -> F@if_ok(Forget(), Join) end); {_, true} -> F@if_ok(F@while_stopped(Forget), Join); {_, false}
--> Join() end end, F@join_if_empty = fun (Seed, IsListed, Digest, Timeout) -> {ok, [MajorVersion | _]} =
+-> Join() end end, F@join_if_empty = fun (Seed, IsListed, Compared, Timeout) -> {ok, [MajorVersion | _]} =
 application:get_key(rabbit, vsn), Maintenance = F@begin_maintenance(node(), Timeout), try Disconnected =
 F@disconnect_clients(node(), Maintenance, Timeout), case {Disconnected, F@own_members(), F@local_data(),
-F@definitions_digest(F@definitions())} of {ok, [_], [], Digest} -> F@delete_raft_servers(),
+F@fingerprints(F@definitions()) -- Compared} of {ok, [_], [], []} -> F@delete_raft_servers(),
 F@forget_and_join(MajorVersion, IsListed, Seed, Timeout); {ok, _, _, _} -> not_alone; {Error, _, _, _} -> Error end
 after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end, F@main = fun (#{seed := Seed,
-members := Members, is_listed := IsListed, digest := Digest, timeout := Timeout}) -> F@with_change_lock(Members, fun()
--> F@join_if_empty(Seed, IsListed, Digest, Timeout) end) end, F@main(Script@inputs)
+members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) -> F@with_change_lock(Members,
+fun() -> F@join_if_empty(Seed, IsListed, Compared, Timeout) end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
 F@members F@canonical F@definition F@virtual_host_definitions F@field F@qualified F@user_definitions
 F@parameter_definitions F@queue_properties F@all_queues F@is_stream F@queue_label F@topology_definitions F@definitions
-F@mirror_nodes F@replica_nodes F@is_quorum_queue F@is_idle_quorum_queue F@is_idle F@local_data F@definitions_digest
+F@mirror_nodes F@replica_nodes F@is_quorum_queue F@is_idle_quorum_queue F@is_idle F@local_data F@fingerprints
 
 F@default_queue_type = fun () -> case erlang:function_exported(rabbit_queue_type, default_alias, 0) of true ->
 rabbit_queue_type:default_alias(); false -> classic end end, F@default_definitions = fun () -> {ok, VHost} =
@@ -437,7 +437,7 @@ F@definition(<<"global parameter">>, <<"cluster_tags">>, application:get_env(rab
 [F@definition(<<"default_queue_type of virtual host">>, Name, F@default_queue_type()) || Name <-
 rabbit_vhost:list_names()]] end, F@main = fun (#{store := Store}) -> case F@members(Store) of [_] -> Definitions =
 F@definitions(), {lists:sublist(F@local_data(), 10), Definitions -- F@default_definitions(),
-F@definitions_digest(Definitions)}; _ -> joined end end, F@main(Script@inputs)
+F@fingerprints(Definitions)}; _ -> joined end end, F@main(Script@inputs)
 """)
 
 NODE_STATUS = _link(r"""

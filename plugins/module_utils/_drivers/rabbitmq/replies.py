@@ -78,7 +78,7 @@ class RabbitView(View):
     call the leader of Khepri then.
 
     ``data``: the queues with messages, and the like, of a node without peers. ``definitions``: None unless they were
-    queried. For a node without peers they exclude the defaults, and ``digest`` changes with any of them.
+    queried. For a node without peers they exclude the defaults, and ``fingerprints`` identify all of them.
     """
 
     state: str = RUNNING
@@ -91,7 +91,7 @@ class RabbitView(View):
     has_leader: bool = True
     data: frozenset[str] = frozenset()
     definitions: Optional[frozenset[Definition]] = None
-    digest: int = 0
+    fingerprints: tuple[int, ...] = ()
 
     @property
     def members(self) -> frozenset[str]:
@@ -131,10 +131,10 @@ def with_contents(view: RabbitView, answer: Any) -> RabbitView:
     """Add the reply of ``lone_node_contents.erl`` to the view of a node without peers."""
     if answer == "joined":
         raise UnreachableError("it joined a cluster while it was being read")
-    if not _is_tuple(answer, 3) or not isinstance(answer[2], int):
+    if not _is_tuple(answer, 3) or not isinstance(answer[2], list):
         raise UnreachableError("its report of its contents is malformed")
     data = frozenset(f"{_text_in(kind)} {_text_in(name)}" for kind, name in _rows(answer[0], 2, "data"))
-    return replace(view, data=data, definitions=definitions_in(answer[1]), digest=answer[2])
+    return replace(view, data=data, definitions=definitions_in(answer[1]), fingerprints=tuple(answer[2]))
 
 
 def with_proof(view: RabbitView, answer: Any) -> RabbitView:

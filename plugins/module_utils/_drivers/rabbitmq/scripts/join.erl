@@ -8,7 +8,7 @@
 %%   seed        the member to join
 %%   members     the running members, which are locked against other changes
 %%   is_listed   true if Mnesia still lists this node from before it lost its disk
-%%   digest      the digest of this node's definitions, when they were compared with the cluster's
+%%   compared    the fingerprints of this node's definitions, when they were compared with the cluster's
 %%   timeout     milliseconds for each remote call
 %% Result
 %%   ok | {ok, already_member}
@@ -19,7 +19,7 @@
 %% Steps
 %%   1. Take the lock.
 %%   2. Disconnect all clients. Otherwise a message that is confirmed after step 3 would be deleted.
-%%   3. Check again that this node has no peers and no data, and that its definitions have not changed.
+%%   3. Check again that this node has no peers and no data, and no new or changed definition.
 %%   4. Delete this node's empty streams, and its servers of quorum queues and of the stream coordinator.
 %%   5. If this node is still listed, stop RabbitMQ here and have the seed forget this node.
 %%   6. Join. RabbitMQ 3 must be stopped for that and is started again; RabbitMQ 4 restarts by itself.
@@ -28,19 +28,19 @@
 -export([main/1]).
 -import(cluster, [has_db_cluster/0, with_change_lock/2]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
--import(contents, [local_data/0, definitions/0, definitions_digest/1]).
+-import(contents, [local_data/0, definitions/0, fingerprints/1]).
 -import(queues, [all_queues/0, is_stream/1]).
 
-main(#{seed := Seed, members := Members, is_listed := IsListed, digest := Digest, timeout := Timeout}) ->
-    with_change_lock(Members, fun() -> join_if_empty(Seed, IsListed, Digest, Timeout) end).
+main(#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
+    with_change_lock(Members, fun() -> join_if_empty(Seed, IsListed, Compared, Timeout) end).
 
-join_if_empty(Seed, IsListed, Digest, Timeout) ->
+join_if_empty(Seed, IsListed, Compared, Timeout) ->
     {ok, [MajorVersion | _]} = application:get_key(rabbit, vsn),
     Maintenance = begin_maintenance(node(), Timeout),
     try
         Disconnected = disconnect_clients(node(), Maintenance, Timeout),
-        case {Disconnected, own_members(), local_data(), definitions_digest(definitions())} of
-            {ok, [_], [], Digest} ->
+        case {Disconnected, own_members(), local_data(), fingerprints(definitions()) -- Compared} of
+            {ok, [_], [], []} ->
                 delete_raft_servers(),
                 forget_and_join(MajorVersion, IsListed, Seed, Timeout);
             {ok, _, _, _} ->

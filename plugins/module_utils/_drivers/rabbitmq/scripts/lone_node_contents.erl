@@ -8,20 +8,21 @@
 %%   store     mnesia | khepri
 %% Result
 %%   joined    the node has peers by now
-%%   {[{Kind, Name}], [{Kind, Name, Hash}], Digest}   up to ten items of its data, its definitions, and their digest
+%%   {[{Kind, Name}], [{Kind, Name, Hash}], [Fingerprint]}
+%%             up to ten items of its data, its definitions, and the fingerprints of these and of the defaults
 %% Steps
 %%   1. Check that the node lists only itself.
 %%   2. List its data, and its definitions except those that RabbitMQ creates from its configuration.
 -module(lone_node_contents).
 -export([main/1]).
 -import(cluster, [members/1]).
--import(contents, [local_data/0, definitions/0, definitions_digest/1, definition/3, qualified/2]).
+-import(contents, [local_data/0, definitions/0, fingerprints/1, definition/3, qualified/2]).
 
 main(#{store := Store}) ->
     case members(Store) of
         [_] ->
             Definitions = definitions(),
-            {lists:sublist(local_data(), 10), Definitions -- default_definitions(), definitions_digest(Definitions)};
+            {lists:sublist(local_data(), 10), Definitions -- default_definitions(), fingerprints(Definitions)};
         _ ->
             joined
     end.

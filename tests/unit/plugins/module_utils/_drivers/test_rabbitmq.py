@@ -275,8 +275,8 @@ def test_replies_are_parsed() -> None:
     view = view_in(A, STATUS)
     assert (view.peers, view.down, view.series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
-    own = with_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], 9))
-    assert (own.data, own.definitions, own.digest) == (MESSAGES, {Definition("user", "ann", 7)}, 9)
+    own = with_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
+    assert (own.data, own.definitions, own.fingerprints) == (MESSAGES, {Definition("user", "ann", 7)}, (9,))
     replicas = replica_status_in(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
     assert replicas == ReplicaStatus(frozenset({A}), (ReplicaProblem("stopped", B, "queue://orders"),))
     assert replicas.held == {B: {"queues": 7, "streams": 1}}
@@ -288,7 +288,7 @@ def test_replies_are_parsed() -> None:
         (lambda reply: view_in(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
         (
             lambda reply: with_contents(view_in(A, STATUS), reply),
-            ["joined", ([], [], []), ([b"orders"], [], 1), ([], [(b"user", b"ann", b"7")], 1)],
+            ["joined", ([], [], 1), ([b"orders"], [], []), ([], [(b"user", b"ann", b"7")], [])],
         ),
         (lambda reply: with_proof(view_in(A, STATUS), reply), [(["x"], "true")]),
         (queues_in, [[(b"queue", b"/")]]),

@@ -4,7 +4,7 @@
 
 %% Lists what a broker holds: its data and its definitions.
 -module(contents).
--export([local_data/0, is_idle_quorum_queue/1, definitions/0, definitions_digest/1, definition/3, qualified/2]).
+-export([local_data/0, is_idle_quorum_queue/1, definitions/0, fingerprints/1, definition/3, qualified/2]).
 -import(queues, [all_queues/0, is_stream/1, is_quorum_queue/1, replica_nodes/1, queue_label/1]).
 
 %% Return {Kind, Name} for everything on a node without peers that cannot be declared again: the queues and streams that
@@ -47,9 +47,9 @@ is_idle_quorum_queue({RaName, Node} = Server) ->
 definitions() ->
     virtual_host_definitions() ++ user_definitions() ++ parameter_definitions() ++ topology_definitions().
 
-%% Return a number that changes when any definition does.
-definitions_digest(Definitions) ->
-    erlang:phash2(lists:sort(Definitions), 1 bsl 32).
+%% Return a number for each definition, by which a later script recognises it.
+fingerprints(Definitions) ->
+    [erlang:phash2(Definition, 1 bsl 32) || Definition <- Definitions].
 
 %% Each item of a virtual host's metadata is a definition of its own, so that a node without the item loses nothing.
 virtual_host_definitions() ->
