@@ -390,8 +390,8 @@ rabbit_mnesia:forget_cluster_node(Node, false) catch throw:Error -> Error end en
 
 JOIN = _link(r"""
 F@with_change_lock F@drain F@list_or_empty F@begin_maintenance F@listeners F@kill_connections F@disconnect_clients
-F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes F@is_quorum_queue F@is_stream
-F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data F@fingerprints F@canonical F@definition
+F@poll F@wait_until F@has_db_cluster F@qualified F@all_queues F@mirror_nodes F@replica_nodes F@is_quorum_queue
+F@is_stream F@is_idle_quorum_queue F@is_idle F@queue_label F@local_data F@fingerprints F@canonical F@definition
 F@virtual_host_definitions F@field F@user_definitions F@parameter_definitions F@queue_properties F@topology_definitions
 F@definitions F@end_maintenance
 
@@ -411,12 +411,12 @@ F@join_cluster(Seed) end, case {MajorVersion, IsListed} of {$3, false} -> F@whil
 F@while_stopped(fun() -> F@if_ok(Forget(), Join) end); {_, true} -> F@if_ok(F@while_stopped(Forget), Join); {_, false}
 -> Join() end end, F@join_if_empty = fun (Seed, IsListed, Compared, Timeout) -> {ok, [MajorVersion | _]} =
 application:get_key(rabbit, vsn), Maintenance = F@begin_maintenance(node(), Timeout), try Disconnected =
-F@disconnect_clients(node(), Maintenance, Timeout), case {Disconnected, F@own_members(), F@local_data(),
-F@fingerprints(F@definitions()) -- Compared} of {ok, [_], [], []} -> F@delete_raft_servers(),
-F@forget_and_join(MajorVersion, IsListed, Seed, Timeout); {ok, _, _, _} -> not_alone; {Error, _, _, _} -> Error end
-after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end, F@main = fun (#{seed := Seed,
-members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) -> F@with_change_lock(Members,
-fun() -> F@join_if_empty(Seed, IsListed, Compared, Timeout) end) end, F@main(Script@inputs)
+F@disconnect_clients(node(), Maintenance, Timeout), F@wait_until(fun() -> F@own_members() =/= [] end), case
+{Disconnected, F@own_members(), F@local_data(), F@fingerprints(F@definitions()) -- Compared} of {ok, [_], [], []} ->
+F@delete_raft_servers(), F@forget_and_join(MajorVersion, IsListed, Seed, Timeout); {ok, _, _, _} -> not_alone; {Error,
+_, _, _} -> Error end after try F@end_maintenance(node(), Maintenance, Timeout) catch _:_ -> ok end end end, F@main =
+fun (#{seed := Seed, members := Members, is_listed := IsListed, compared := Compared, timeout := Timeout}) ->
+F@with_change_lock(Members, fun() -> F@join_if_empty(Seed, IsListed, Compared, Timeout) end) end, F@main(Script@inputs)
 """)
 
 LONE_NODE_CONTENTS = _link(r"""
@@ -515,14 +515,15 @@ list_registered, [quorum_queues], Timeout)), [{RaName, Node} || Queue <- Queues,
 Members, store := Store, timeout := Timeout}, Coordinators) -> Queues = [Queue || Queue <- F@quorum_queues(),
 F@has_replica_on(Node, Queue)], Survey = F@survey_replicas(Members), WithQuorum = [Queue || Queue <- Queues,
 F@has_quorum_without(Node, Queue, Survey)], HaveLeaders = F@wait_until(fun() -> lists:all(fun(Queue) ->
-F@has_leader(Queue, Node) end, WithQuorum) end), case F@members_listed_by(Node) of [Node] when not HaveLeaders ->
-no_leader; [Node] -> case Store =:= mnesia orelse F@remove_from_raft_group(Node, [{rabbitmq_metadata, node()}]) of true
--> Restorable = [Queue || Queue <- Queues, F@others_hold_all_messages(Node, Queue, Survey)],
-F@add_pending_replicas([[atom_to_binary(Node, utf8), VHost, Name] || {VHost, Name} <- F@queue_names(Restorable)]),
-Delete = fun() -> F@delete_replicas(Node, F@queue_names(WithQuorum), Coordinators) end, F@if_idle(F@namesakes(Node,
-WithQuorum, Timeout), Node, Timeout, Delete); false -> still_a_member end; _ -> not_alone end end, F@main = fun (#{node
-:= Node, members := Members} = Inputs) -> Coordinators = F@stream_coordinators(Members, Node),
-F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs, Coordinators) end) end, F@main(Script@inputs)
+F@has_leader(Queue, Node) end, WithQuorum) end), F@wait_until(fun() -> case F@members_listed_by(Node) of [_ | _] ->
+true; _ -> false end end), case F@members_listed_by(Node) of [Node] when not HaveLeaders -> no_leader; [Node] -> case
+Store =:= mnesia orelse F@remove_from_raft_group(Node, [{rabbitmq_metadata, node()}]) of true -> Restorable = [Queue ||
+Queue <- Queues, F@others_hold_all_messages(Node, Queue, Survey)], F@add_pending_replicas([[atom_to_binary(Node, utf8),
+VHost, Name] || {VHost, Name} <- F@queue_names(Restorable)]), Delete = fun() -> F@delete_replicas(Node,
+F@queue_names(WithQuorum), Coordinators) end, F@if_idle(F@namesakes(Node, WithQuorum, Timeout), Node, Timeout, Delete);
+false -> still_a_member end; _ -> not_alone end end, F@main = fun (#{node := Node, members := Members} = Inputs) ->
+Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> F@remove_if_alone(Inputs,
+Coordinators) end) end, F@main(Script@inputs)
 """)
 
 REPLICA_STATUS = _link(r"""

@@ -26,7 +26,7 @@
 %%   7. Serve clients again, whatever the result.
 -module(join).
 -export([main/1]).
--import(cluster, [has_db_cluster/0, with_change_lock/2]).
+-import(cluster, [has_db_cluster/0, with_change_lock/2, wait_until/1]).
 -import(clients, [begin_maintenance/2, disconnect_clients/3, end_maintenance/3]).
 -import(contents, [local_data/0, definitions/0, fingerprints/1]).
 -import(queues, [all_queues/0, is_stream/1]).
@@ -39,6 +39,8 @@ join_if_empty(Seed, IsListed, Compared, Timeout) ->
     Maintenance = begin_maintenance(node(), Timeout),
     try
         Disconnected = disconnect_clients(node(), Maintenance, Timeout),
+        %% Khepri lists no members while it restarts; see remove_replicas.erl.
+        wait_until(fun() -> own_members() =/= [] end),
         case {Disconnected, own_members(), local_data(), fingerprints(definitions()) -- Compared} of
             {ok, [_], [], []} ->
                 delete_raft_servers(),

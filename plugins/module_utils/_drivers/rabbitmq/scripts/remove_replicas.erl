@@ -49,6 +49,8 @@ remove_if_alone(#{node := Node, members := Members, store := Store, timeout := T
     Survey = survey_replicas(Members),
     WithQuorum = [Queue || Queue <- Queues, has_quorum_without(Node, Queue, Survey)],
     HaveLeaders = wait_until(fun() -> lists:all(fun(Queue) -> has_leader(Queue, Node) end, WithQuorum) end),
+    %% An entry from the cluster's leader can crash Khepri on the node, which lists no members until it has restarted.
+    wait_until(fun() -> case members_listed_by(Node) of [_ | _] -> true; _ -> false end end),
     case members_listed_by(Node) of
         [Node] when not HaveLeaders ->
             no_leader;
