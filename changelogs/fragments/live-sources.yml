@@ -8,6 +8,8 @@ minor_changes:
   - The strategy ``command`` runs a program that prints the nodes as a JSON list.
   - The option ``config.node_basename`` may be a pattern such as ``shop-*``, for node names that change with each deploy.
     The names are looked up in the epmd of each host.
+  - The role ``schedule`` installs the files beside a cluster file that these strategies read, and refuses a topology
+    whose files it cannot install.
   - If a node is not registered with epmd, the message lists the names that are.
 bugfixes:
   - The commands of the driver ``exec`` no longer keep running after the run is killed with SIGKILL.

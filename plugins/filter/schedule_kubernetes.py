@@ -18,6 +18,7 @@ from ..plugin_utils._schedule.kubernetes_objects import (
     parse_topologies,
     required_rbac_rules,
 )
+from ..plugin_utils._schedule.source_files import check_no_plain_secret, source_files
 
 
 def schedule_kubernetes(
@@ -32,16 +33,21 @@ def schedule_kubernetes(
 ) -> dict[str, Any]:
     """Return the cron expression, file contents, RBAC rules and checksum of a schedule. See schedule_kubernetes.yml."""
     try:
-        files = {os.path.basename(path): _read_text_file(path) for path in without_tags(paths)}
+        texts = {path: _read_text_file(path) for path in without_tags(paths)}
+        files = {os.path.basename(path): text for path, text in texts.items()}
         topologies = parse_topologies(files)
+        sources = {source: _read_text_file(path) for source, path in source_files(texts).copied.items()}
+        for source, text in sources.items():
+            check_no_plain_secret(source, text)
         return {
             "cron": None if loop else cron_expression(interval),
             "files": files,
+            "sources": sources,
             "topologies": sum(len(found) for found in topologies.values()),
             "roles": required_rbac_rules(topologies, namespace, loop, watch)
             if roles is None
             else check_roles(without_tags(roles)),
-            "checksum": content_checksum(files, without_tags(secrets or {}), f"{namespace}/{name}"),
+            "checksum": content_checksum({**files, **sources}, without_tags(secrets or {}), f"{namespace}/{name}"),
         }
     except (OSError, PluginError) as error:
         problem = str(error)

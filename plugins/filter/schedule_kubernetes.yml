@@ -64,6 +64,7 @@ RETURN:
   _value:
     description:
       - C(files) contains the text of each file by its name.
+      - C(sources) contains the text of each file that the strategies C(inventory) and C(command) read, by its name.
       - C(topologies) is the number of topologies in them.
       - C(roles) contains the rules of a Role for each namespace.
       - C(cron) is the schedule of the CronJob, none with O(loop).
@@ -72,6 +73,7 @@ RETURN:
     sample:
       files:
         app.cluster.yml: "plugin: selfheal.cluster.nodes"
+      sources: {}
       topologies: 1
       roles:
         prod:

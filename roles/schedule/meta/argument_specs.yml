@@ -34,6 +34,8 @@ argument_specs:
           - The inventory files on the controller. Their names must end in C(cluster.yml). They are copied to where the
             playbook runs.
           - A relative path starts at the directory in which C(ansible-playbook) was started.
+          - Files beside them that the strategies C(inventory) and C(command) name are copied too. Inventory scripts,
+            programs and directories need an absolute path, and must already exist where the playbook runs.
           - The backend C(awx) reads them from a project instead, see O(schedule_awx_inventories).
         type: list
         elements: path

@@ -66,3 +66,32 @@
       {{ item ~ ': must be a non-empty string' if item is regex('^[A-Za-z_][A-Za-z0-9_]*$')
          else item ~ ': is not a valid environment variable name' }}
   loop: "{{ schedule_secrets.keys() | list }}"
+
+# AWX has the whole project, and the backend kubernetes finds these files when it computes its objects
+- name: Find the files from which the topologies read their nodes
+  ansible.builtin.set_fact:
+    __schedule_sources: >-
+      {{ dict(__schedule_inventory_files | zip(lookup('ansible.builtin.file', *__schedule_inventory_files, wantlist=true)))
+         | selfheal.cluster.schedule_sources(schedule_name, schedule_secrets.keys() | list) }}
+  when: schedule_backend in ['systemd', 'cron']
+
+- name: Check the absolute paths of sources and commands
+  when: schedule_backend in ['systemd', 'cron'] and __schedule_sources.expected | length > 0
+  block:
+    - name: Look for the sources and commands on the host
+      ansible.builtin.stat:
+        path: "{{ item }}"
+        follow: true
+        get_checksum: false
+      loop: "{{ __schedule_sources.expected | default([]) }}"
+      register: __schedule_expected
+
+    - name: Check that the sources and commands exist on the host
+      ansible.builtin.assert:
+        that: __schedule_missing | length == 0
+        quiet: true
+        fail_msg: >-
+          {{ __schedule_subject }}: {{ inventory_hostname }} lacks {{ __schedule_missing | join(', ') }}, from which a topology
+          reads its nodes. The role does not copy files with absolute paths, so install them first.
+      vars:
+        __schedule_missing: "{{ __schedule_expected.results | rejectattr('stat.exists') | map(attribute='item') }}"

@@ -45,7 +45,7 @@ __schedule_path: /usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # The output of files/host/probe.sh as a list of values per key. The list is empty for a key that was not printed.
 __schedule_probe_pairs: "{{ __schedule_probe.stdout.split('\n') | map('split', '=', 1) | selectattr(1, 'defined') | groupby(0) }}"
 __schedule_facts: >-
-  {{ dict(['user', 'systemd', 'runs', 'config', 'lacks', 'programs', 'own', 'foreign', 'files', 'last', 'owner', 'outdated'] | product([[]]))
+  {{ dict(['user', 'systemd', 'runs', 'config', 'lacks', 'programs', 'own', 'foreign', 'files', 'sources', 'last', 'owner', 'outdated'] | product([[]]))
      | combine(dict(__schedule_probe_pairs | map('first') | zip(__schedule_probe_pairs | map('last') | map('map', 'last')))) }}
 # Ansible polls a running task a thousand times a second, which costs a loop a sixth of a CPU. No environment variable
 # changes that.

@@ -65,6 +65,9 @@ if [ -d /run/systemd/system ]; then
     fi
 fi
 entries "$directory" | sed 's/^/files=/'
+if [ -f "$directory/.sources" ]; then
+    sed 's/^/sources=/' "$directory/.sources"
+fi
 for path in "${directory%/*}" "${home%/*}"; do
     # Report a shared directory that contains only this schedule
     if [ "$(entries "$path")" = "$name" ]; then

@@ -17,7 +17,7 @@
     owner: root
     mode: "{{ '0700' if __schedule_user == 'root' else '0711' }}"
 
-- name: Copy the inventories
+- name: Copy the inventories and their sources
   ansible.builtin.copy:
     src: "{{ item }}"
     dest: "{{ __schedule_directory }}/{{ item | basename }}"
@@ -25,7 +25,7 @@
     mode: "0600"
   # An inventory may contain a plain-text secret
   diff: false
-  loop: "{{ __schedule_inventory_files }}"
+  loop: "{{ __schedule_sources.copied.values() | list + __schedule_inventory_files }}"
   register: __schedule_inventories_copied
 
 - name: Write the secrets
@@ -39,13 +39,24 @@
   loop: "{{ schedule_secrets.keys() | list }}"
   register: __schedule_secrets_written
 
-- name: Remove inventories and secrets that are no longer listed
+- name: Remove inventories, sources and secrets that are no longer listed
   ansible.builtin.file:
     path: "{{ __schedule_directory }}/{{ item }}"
     state: absent
   loop: >-
-    {{ __schedule_facts.files | select('search', '[.](secret|cfg|ya?ml)$|^run$') | difference(__schedule_inventory_names)
+    {{ __schedule_facts.files | select('search', '[.](secret|cfg|ya?ml)$|^run$')
+       | union(__schedule_facts.files | intersect(__schedule_facts.sources + ['.sources']))
+       | difference(__schedule_inventory_names + __schedule_sources.copied | list + (['.sources'] if __schedule_sources.copied else []))
        | difference(['run'] if schedule_backend == 'cron' else [])
        | difference(['ansible.cfg'] if __schedule_config | bool else [])
        | difference(schedule_secrets.keys() | map('regex_replace', '$', '.secret')) }}
   register: __schedule_removed
+
+# A source may have any name, so only this list distinguishes it from a file that the user put there
+- name: Record the names of the sources
+  ansible.builtin.copy:
+    content: "{{ __schedule_sources.copied | sort | join('\n') }}\n"
+    dest: "{{ __schedule_directory }}/.sources"
+    owner: root
+    mode: "0600"
+  when: __schedule_sources.copied | length > 0

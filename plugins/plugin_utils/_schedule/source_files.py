@@ -1,0 +1,149 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the files that the strategies ``inventory`` and ``command`` need where a schedule runs.
+
+A schedule keeps its cluster files in one flat directory, without execute permission: systemd credentials and ConfigMaps
+allow nothing else. A file beside a cluster file is installed there too. Any other relative path is refused, because it
+would be missing when the schedule runs.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Collection, Iterator, Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ...module_utils._config.values import list_of
+from .._inventory.raw_text import VaultEncrypted, content_of, is_cluster_file
+from .._inventory.source_options import PluginError
+
+_NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
+_RESERVED = re.compile(r"run|ansible\.cfg|.*\.secret")
+"""The names of the role's own files in the schedule's directory."""
+_TEMPLATE = re.compile(r"\{[{%]")
+_PLAIN_SECRET = re.compile(
+    r"""^[^#\n]*?\b(\w*(?:password|_pass|secret|secret_(?:access_)?key|token|api_key))["']?[ \t]*[:=][ \t]*"""
+    r"""(?!["']?(?:\{\{|!vault|\$|[ \t]|$)|[>|]-?\s+\{\{)""",
+    re.IGNORECASE | re.MULTILINE,
+)
+_ADVICE = "Install it where the schedule runs, and give its absolute path"
+
+
+class SourceFiles(NamedTuple):
+    """The files that a schedule's topologies read.
+
+    ``copied``: the path on the controller of each file to install, by its name.
+    ``expected``: the absolute paths that must already exist where the schedule runs.
+    """
+
+    copied: dict[str, str]
+    expected: list[str]
+
+
+def source_files(cluster_files: Mapping[str, str], secret_names: Collection[str] = ()) -> SourceFiles:
+    """Return the files that the topologies need.
+
+    :param cluster_files: the text of each cluster file, by its path on the controller.
+    :param secret_names: the keys of ``schedule_secrets``, which share the directory under systemd.
+    :raises PluginError: a topology needs a file that cannot be installed.
+    """
+    found = SourceFiles({}, [])
+    taken = {*secret_names, *map(os.path.basename, cluster_files)}
+    for path, text in cluster_files.items():
+        for topology, strategy, config in _topologies_with_files(text):
+            try:
+                for option, file in _needed(Path(path).parent, strategy, config):
+                    if not isinstance(file, Path):
+                        found.expected.append(file)
+                    elif file.name in taken or not file.samefile(found.copied.setdefault(file.name, str(file))):
+                        raise PluginError(
+                            f"{option}: another file of the schedule is also named {file.name}. Rename one"
+                        )
+            except PluginError as error:
+                raise PluginError(f"{os.path.basename(path)}: topology {topology!r}: {error}") from None
+    return found._replace(expected=sorted(set(found.expected)))
+
+
+def check_no_plain_secret(name: str, text: str) -> None:
+    """Raise :class:`PluginError` if a file that goes into a ConfigMap seems to contain a plain-text secret."""
+    if found := _PLAIN_SECRET.search(text):
+        raise PluginError(
+            f"{name}: {found[1]}: looks like a plain-text secret and would be stored in a ConfigMap. Pass it in"
+            " schedule_secrets, or encrypt it with Ansible Vault"
+        )
+
+
+def _topologies_with_files(text: str) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
+    """Yield the name, strategy and config of each topology that reads files. The run reports invalid topologies."""
+    content = content_of(text)
+    topologies = content.get("topologies") if isinstance(content, Mapping) else None
+    for name, options in topologies.items() if isinstance(topologies, Mapping) else ():
+        if isinstance(options, Mapping) and options.get("strategy") in ("inventory", "command"):
+            config = options.get("config")
+            yield name, options["strategy"], config if isinstance(config, Mapping) else {"directory": config}
+
+
+def _needed(directory: Path, strategy: str, config: Mapping[str, Any]) -> Iterator[tuple[str, Path | str]]:
+    """Yield each option with its file: a ``Path`` to install, or a string with an absolute path on the target."""
+    base = config.get("directory")
+    if base is not None and not str(base).startswith("/"):
+        raise PluginError(
+            "config: the role cannot determine the files that it needs. Write config as a dictionary, in which"
+            " directory is an absolute path or unset"
+        )
+    given = config.get("sources" if strategy == "inventory" else "argv") or []
+    words = given if isinstance(given, list) else [given]
+    if strategy == "inventory" and not any(map(_is_template, words)):
+        words = list_of(words, at_blanks=False)
+    for index, word in enumerate(words):
+        option = f"config.{'sources' if strategy == 'inventory' else 'argv'}[{index}]"
+        is_path = strategy == "inventory" or (index == 0 and "/" in str(word))
+        if not isinstance(word, str):
+            continue
+        if base or word.startswith("/"):
+            path = os.path.join(base or "", word)
+            if is_path and not _is_template(path):
+                yield option, path
+        elif is_path:
+            yield option, _installable(option, directory, word, is_program=strategy == "command")
+            if variables := [name for name in ("group_vars", "host_vars") if (directory / name).is_dir()]:
+                raise PluginError(
+                    f"{option}: {word} would be installed without the {variables[0]} beside it. {_ADVICE}"
+                )
+        elif index and os.path.isfile(directory / word):
+            yield option, _installable(option, directory, word, is_argument=True)
+
+
+def _installable(option: str, directory: Path, word: str, is_program: bool = False, is_argument: bool = False) -> Path:
+    """Return the file that a relative path names.
+
+    :raises PluginError: the file would not work in the schedule's directory.
+    """
+    name = os.path.normpath(word)
+    file = directory / name
+    if _is_template(word):
+        raise PluginError(f"{option}: is a template, so the role cannot determine the file. {_ADVICE}")
+    if is_program:
+        raise PluginError(
+            f"{option}: the role cannot install the program {word}. {_ADVICE}, or name its interpreter first, as in"
+            " [python3, nodes.py]"
+        )
+    if file.is_dir() or not _NAME.fullmatch(name) or _RESERVED.fullmatch(name):
+        raise PluginError(
+            f"{option}: the role cannot install {word}. It installs only files in the directory of the cluster file,"
+            f" with names of letters, digits, '.', '-' and '_', except run, ansible.cfg and *.secret. {_ADVICE}"
+        )
+    if not os.access(file, os.R_OK):
+        raise PluginError(f"{option}: {file} does not exist on the controller, or is not readable")
+    if not is_argument and is_cluster_file(str(file)):
+        raise PluginError(f"{option}: {word} is a cluster file, which cannot be a source of nodes. Remove it")
+    if not is_argument and file.read_bytes().startswith((b"#!", b"\x7fELF")):
+        raise PluginError(f"{option}: the role cannot install the inventory script {word}. {_ADVICE}")
+    return file
+
+
+def _is_template(value: Any) -> bool:
+    return isinstance(value, str) and (isinstance(value, VaultEncrypted) or bool(_TEMPLATE.search(value)))

@@ -1,0 +1,99 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tests which files the role ``schedule`` installs for the strategies ``inventory`` and ``command``."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible.errors import AnsibleFilterError
+from ansible_collections.selfheal.cluster.plugins.filter.schedule_kubernetes import schedule_kubernetes
+from ansible_collections.selfheal.cluster.plugins.filter.schedule_sources import schedule_sources
+
+
+@pytest.fixture
+def directory(tmp_path: Path) -> Path:
+    (tmp_path / "sub").mkdir()
+    for name in ("hosts.yml", "sub/hosts.yml", "run", "TOKEN"):
+        (tmp_path / name).write_text("all: {}\n")
+    (tmp_path / "nodes.sh").write_text("#!/bin/sh\n")
+    return tmp_path
+
+
+def cluster_file(directory: Path, config: Any, name: str = "app.cluster.yml") -> dict[str, str]:
+    topology = {"strategy": "command" if "argv" in config else "inventory", "config": config}
+    file = directory / name
+    file.write_text(json.dumps({"plugin": "selfheal.cluster.nodes", "topologies": {"chat": topology}}))
+    return {str(file): file.read_text()}
+
+
+@pytest.mark.parametrize(
+    ("config", "copied", "expected"),
+    [
+        ({"sources": ["./hosts.yml", "/etc/hosts.d"]}, ["hosts.yml"], ["/etc/hosts.d"]),
+        ({"sources": "hosts.yml, /etc/hosts.d"}, ["hosts.yml"], ["/etc/hosts.d"]),
+        ({"sources": ["sub/hosts.yml"], "directory": "/srv"}, [], ["/srv/sub/hosts.yml"]),
+        ({"sources": ["/srv/{{ stage }}.yml"]}, [], []),
+        ({"argv": ["sh", "nodes.sh", ".", "--json", "/not/a/file", "x" * 5000]}, ["nodes.sh"], []),
+        ({"argv": ["/opt/nodes"]}, [], ["/opt/nodes"]),
+    ],
+)
+def test_files_beside_the_cluster_file_are_installed(
+    directory: Path, config: Any, copied: list[str], expected: list[str]
+) -> None:
+    found = schedule_sources(cluster_file(directory, config), "selfheal")
+    assert found == {"copied": {name: str(directory / name) for name in copied}, "expected": expected}
+
+
+@pytest.mark.parametrize(
+    ("config", "fact"),
+    [
+        ({"sources": ["nodes.sh"]}, "inventory script nodes.sh"),
+        ({"sources": ["sub"]}, "cannot install sub"),
+        ({"sources": ["sub/hosts.yml"]}, "cannot install sub/hosts.yml"),
+        ({"sources": ["~/hosts.yml"]}, "cannot install ~/hosts.yml"),
+        ({"sources": ["run"]}, "cannot install run"),
+        ({"sources": ["TOKEN"]}, "also named TOKEN"),
+        ({"sources": ["absent.yml"]}, "does not exist"),
+        ({"sources": ["app.cluster.yml"]}, "is a cluster file"),
+        ({"sources": ["{{ stage }}.yml"]}, "template"),
+        ({"sources": ["hosts.yml"], "directory": "sub"}, "absolute path"),
+        ("{{ shared }}", "dictionary"),
+        ({"argv": ["./nodes.sh"]}, "interpreter"),
+        ({"argv": ["cat", "sub/hosts.yml"]}, r"argv\[1\]"),
+    ],
+)
+def test_file_that_would_be_missing_is_refused(directory: Path, config: Any, fact: str) -> None:
+    with pytest.raises(AnsibleFilterError, match=rf"app\.cluster\.yml: topology 'chat': config.*{fact}"):
+        schedule_sources(cluster_file(directory, config), "selfheal", ["TOKEN"])
+
+
+def test_source_with_variables_beside_it_is_refused(directory: Path) -> None:
+    (directory / "host_vars").mkdir()
+    with pytest.raises(AnsibleFilterError, match="host_vars"):
+        schedule_sources(cluster_file(directory, {"sources": ["hosts.yml"]}), "selfheal")
+
+
+def test_two_sources_with_one_name_are_refused(directory: Path) -> None:
+    config = {"sources": ["hosts.yml"]}
+    files = {**cluster_file(directory, config), **cluster_file(directory / "sub", config, "web.cluster.yml")}
+    with pytest.raises(AnsibleFilterError, match=r"also named hosts\.yml"):
+        schedule_sources(files, "selfheal")
+
+
+def test_kubernetes_schedule_gets_the_source_but_no_plain_secret(directory: Path) -> None:
+    def needs(text: str) -> dict[str, Any]:
+        (directory / "hosts.yml").write_text(text)
+        return schedule_kubernetes([*cluster_file(directory, {"sources": ["hosts.yml"]})], "selfheal", "ops", 60)
+
+    text = "secret_key: '{{ key }}'\ntoken: !vault |\n  0\n# password: old\n"
+    assert (needs(text)["sources"], list(needs(text)["files"])) == ({"hosts.yml": text}, ["app.cluster.yml"])
+    assert needs(text)["checksum"] != needs("all: {}")["checksum"]
+    for secret in ("secret_key: hunter2", "one ansible_ssh_pass=hunter2", '{"api_token": "hunter2"}'):
+        with pytest.raises(AnsibleFilterError, match="ConfigMap") as error:
+            needs(secret)
+        assert "hunter2" not in str(error.value)
