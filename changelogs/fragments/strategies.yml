@@ -12,7 +12,7 @@ minor_changes:
     can be incomplete. Expired answers from a cache never confirm a removal.
   - >-
     Strategies ``gossip``, ``local_epmd``, ``erlang_hosts``, ``rancher`` and ``static`` - match the remaining strategies
-    of libcluster. ``static`` has recipes for an inventory group, a lookup, PostgreSQL, EC2 and Consul.
+    of libcluster.
   - >-
     Strategies - nodes have a ``port`` (``node_port`` in the inventory). ``static`` accepts ``host:port``,
     ``[v6]:port``, URLs and the format of ``ETCDCTL_ENDPOINTS``, and ``kubernetes`` has the option ``port_name``. A port

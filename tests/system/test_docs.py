@@ -41,16 +41,13 @@ EXAMPLES = ROOT / "docs" / "examples"
 
 RUN_BY = {
     "awx": "test_awx_jobs.py::test_example_schedule_heals_clusters_with_sliced_jobs",
-    "consul": "test_recipes.py::test_consul_recipe_converges_and_fails_safely",
     "consul_dns": "test_recipes.py::test_consul_dns_recipe_converges",
-    "ec2": "test_recipes_cloud.py::test_ec2_recipe_converges_and_fails_safely",
+    "ec2": "test_recipes.py::test_ec2_recipe_converges_in_a_single_run_and_in_a_loop",
     "eda": "test_execution_environment.py::test_systemd_accepts_the_example_eda_unit",
     "extending": "test_docs_changes.py::test_example_strategy_discovers_nodes",
-    "group": "test_recipes.py::test_group_recipe_converges_and_fails_safely",
     "nagios": "test_check.py::test_nagios_plugin_maps_the_exit_code",
-    "postgresql": "test_recipes_cloud.py::test_postgresql_recipe_converges_and_fails_safely",
+    "postgresql": "test_recipes.py::test_postgresql_recipe_converges_and_fails_safely",
     "prometheus": "test_prometheus.py::test_example_alerts_are_valid_and_pass_their_unit_tests",
-    "url": "test_recipes.py::test_url_recipe_converges_and_fails_safely",
     "webhook": "test_role_events.py::test_webhook_from_the_guide_receives_verdict_changes",
 }
 """The test that runs each directory of docs/examples."""
@@ -358,10 +355,13 @@ def test_block_with_invalid_option_is_rejected(ansible: Ansible) -> None:
 
 
 def test_reference_to_unrelated_or_missing_test_is_rejected() -> None:
-    _assert_used_by("consul", "test_recipes.py::test_consul_recipe_converges_and_fails_safely")
-    for where in ("test_recipes.py::test_url_recipe_converges_and_fails_safely", "test_recipes.py::test_nothing"):
+    _assert_used_by("consul_dns", "test_recipes.py::test_consul_dns_recipe_converges")
+    for where in (
+        "test_recipes.py::test_postgresql_recipe_converges_and_fails_safely",
+        "test_recipes.py::test_nothing",
+    ):
         with pytest.raises(AssertionError, match="does not name consul|no such test"):
-            _assert_used_by("consul", where)
+            _assert_used_by("consul_dns", where)
 
 
 def test_paths_in_the_manual_exist() -> None:

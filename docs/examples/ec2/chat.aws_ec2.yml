@@ -10,5 +10,5 @@ filters:
   instance-state-name: [pending, running, stopping]
 hostnames: [instance-id]
 hostvars_prefix: ec2_
-groups:
-  ec2_chat: true
+compose:
+  node_state: "{'pending': 'not_ready', 'running': 'ready', 'stopping': 'terminating'}[ec2_state.name]"

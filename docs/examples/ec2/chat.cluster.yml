@@ -4,20 +4,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # chat.cluster.yml
 plugin: selfheal.cluster.nodes
-discover: false    # the group exists only after all inventories are read
 topologies:
   chat:
-    strategy: static
+    strategy: inventory
     config:
-      nodes: >-
-        {%- set states = {'pending': 'not_ready', 'running': 'ready', 'stopping': 'terminating'} -%}
-        {%- set nodes = namespace(all=[]) -%}
-        {%- for instance in groups['ec2_chat'] | map('extract', hostvars) -%}
-        {%- set nodes.all = nodes.all + [{
-              'name': 'chat@' ~ instance.ec2_private_ip_address,
-              'state': states[instance.ec2_state.name],
-            }] -%}
-        {%- endfor -%}
-        {{ nodes.all }}
+      sources: [chat.aws_ec2.yml]
+      hosts: aws_ec2
+      address_variable: ec2_private_ip_address
+      state_variable: node_state
+      node_basename: chat
     driver_config: {cookie_file: /etc/chat/cookie, port: 9100}
-    policy: {scope: ["chat@*"]}

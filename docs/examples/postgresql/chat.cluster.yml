@@ -6,9 +6,8 @@
 plugin: selfheal.cluster.nodes
 topologies:
   chat:
-    strategy: static
+    strategy: command
     config:
-      nodes: >-
-        {{ lookup('ansible.builtin.pipe', 'timeout 30 psql -XAtw -c "SELECT json_agg(n) FROM chat_nodes n"') | from_json }}
+      argv: [psql, -XAtw, -c, "SELECT json_agg(n) FROM chat_nodes n"]
+      node_basename: chat
     driver_config: {cookie_file: /etc/chat/cookie, port: 9100}
-    policy: {scope: ["chat@*"]}

@@ -7,6 +7,6 @@ CREATE TABLE chat (
     leaving boolean NOT NULL DEFAULT false
 );
 CREATE VIEW chat_nodes AS
-SELECT 'chat@' || host(address) AS name,
+SELECT host(address) AS name,
        CASE WHEN leaving THEN 'terminating' ELSE 'ready' END AS state
 FROM chat;

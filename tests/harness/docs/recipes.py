@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs a recipe from docs/examples on real Erlang nodes.
 
-recipe = Recipe(ansible, tmp_path, "group", nodes)        # a copy of docs/examples/group
+recipe = Recipe(ansible, tmp_path, "ec2", nodes)          # a copy of docs/examples/ec2
 recipe.replace("10.0.0.1", nodes[0].address)              # a value that users replace
 recipe.converges(nodes[:3])
 recipe.fails("expected error text")
@@ -11,12 +11,14 @@ recipe.fails("expected error text")
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import COMPLETE
 
+from tests.harness.ansible import background
 from tests.harness.ansible.command import RUNNER, Ansible, Run
 from tests.harness.erlang.beam import COOKIE, Beam, is_whole, write_cookie
 from tests.harness.erlang.clusters import clear_link_events, lost_links
@@ -25,7 +27,6 @@ from tests.harness.paths import ROOT
 EXAMPLES = ROOT / "docs" / "examples"
 _CONVERGE = "selfheal.cluster.converge"
 _MEMBERSHIP = "selfheal.cluster.membership"
-_INVENTORIES = ("hosts.yml", "chat.aws_ec2.yml", "chat.cluster.yml")
 
 
 class Recipe:
@@ -41,8 +42,7 @@ class Recipe:
         self.directory.mkdir()
         for file in (EXAMPLES / name).iterdir():
             (self.directory / file.name).write_text(file.read_text())
-        if (self.directory / "ansible.cfg").exists():
-            self._environment["ANSIBLE_CONFIG"] = str(self.directory / "ansible.cfg")
+        self._inventory = ("-i", str(self.directory / "chat.cluster.yml"))
         self.replace("/etc/chat/cookie", str(write_cookie(directory, COOKIE)))
         self.replace("9100", str(nodes[0].port))
 
@@ -54,12 +54,18 @@ class Recipe:
             file.write_text(file.read_text().replace(old, new))
 
     def run(self, *playbook: str) -> Run:
-        """Run the recipe's own playbook, or otherwise the converge playbook on its inventories."""
-        playbook = playbook or ((str(self.directory / "chat.yml"),) if self._has("chat.yml") else (_CONVERGE,))
-        sources = [
-            argument for name in _INVENTORIES if self._has(name) for argument in ("-i", str(self.directory / name))
-        ]
-        return self._ansible.playbook(*playbook, *sources, **self._environment)
+        """Run a playbook, by default converge, on the recipe's cluster file."""
+        return self._ansible.playbook(*(playbook or (_CONVERGE,)), *self._inventory, **self._environment)
+
+    @contextmanager
+    def loop(self, *arguments: str) -> Iterator[background.Run]:
+        """Run the converge playbook in the background, with these arguments."""
+        ansible = Ansible(self._ansible.home, **self._environment)
+        with background.run_playbook(ansible, _CONVERGE, *self._inventory, *arguments) as running:
+            try:
+                yield running
+            finally:
+                running.descendants()
 
     def converges(self, to: Sequence[Beam], pruned: Sequence[Beam] = ()) -> dict[str, Any]:
         """Run the recipe, and assert that it converges and cuts only the links of the pruned nodes."""
@@ -81,9 +87,6 @@ class Recipe:
         assert not any(result.get("changed") for result in _results(run))
         assert lost_links(self._nodes) == {}
         return run
-
-    def _has(self, name: str) -> bool:
-        return (self.directory / name).exists()
 
 
 def _results(run: Run) -> list[dict[str, Any]]:

@@ -6,22 +6,26 @@
 with ec2() as cloud:
     one = cloud.run("127.20.3.1", cluster="chat")         # an instance with this private address and these tags
     cloud.terminate(one)
+    cloud.denied_regions.add("eu-west-1")
     ansible.playbook(…, **cloud.environment)
     cloud.stop()
 """
 
 from __future__ import annotations
 
+import http.client
+import http.server
 import ipaddress
 import os
 import re
 import subprocess
 import sys
+import threading
 import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 
 from tests.harness.ansible.bundle import PARTS, with_bundle
 from tests.harness.loopback import free_port
@@ -31,27 +35,81 @@ REGION = "eu-central-1"
 _IMAGE = "ami-12c6146b"
 
 
+_DENIED = (
+    b"<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>No</Message></Error></Errors></Response>"
+)
+
+
+class _Gateway(http.server.ThreadingHTTPServer):
+    """Forwards requests to moto, except those for a denied region or for another host."""
+
+    def __init__(self, upstream: str, denied_regions: set[str]) -> None:
+        super().__init__(("127.0.0.1", 0), _GatewayHandler)
+        self.upstream = upstream.removeprefix("http://")
+        self.denied_regions = denied_regions
+        self.foreign_requests: list[str] = []
+
+
+class _GatewayHandler(http.server.BaseHTTPRequestHandler):
+    server: _Gateway
+
+    def do_POST(self) -> None:
+        if self.path != "/":
+            self.server.foreign_requests.append(self.requestline)
+            self.send_error(403)
+            return
+        request = self.rfile.read(int(self.headers["Content-Length"]))
+        status, body = 403, _DENIED
+        if self.headers["Authorization"].split("/")[2] not in self.server.denied_regions:
+            with closing(http.client.HTTPConnection(self.server.upstream, timeout=120)) as moto:
+                moto.request("POST", "/", request, dict(self.headers))
+                response = moto.getresponse()
+                status, body = response.status, response.read()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_CONNECT = do_GET = do_PUT = do_POST  # noqa: N815
+
+    def log_message(self, *_arguments: object) -> None:
+        """Log nothing."""
+
+
 class Ec2:
     def __init__(self) -> None:
         port = free_port("127.0.0.1")
         self._url = f"http://127.0.0.1:{port}"
         self._subnets: dict[str, str] = {}
         library = str(PARTS / "lib")
+        self.denied_regions: set[str] = set()
+        self._gateway = _Gateway(self._url, self.denied_regions)
+        threading.Thread(target=self._gateway.serve_forever, daemon=True).start()
+        endpoint = f"http://127.0.0.1:{self._gateway.server_port}"
+        # boto can reach only the mock: the metadata service is off, and the gateway, as its proxy, refuses other hosts.
         self.environment = {
             **with_bundle(),
+            **dict.fromkeys(("AWS_ENDPOINT_URL", "http_proxy", "https_proxy"), endpoint),
+            **dict.fromkeys(("AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "BOTO_CONFIG"), os.devnull),
             "AWS_ACCESS_KEY_ID": "tests",
-            "AWS_ENDPOINT_URL": self._url,
+            "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_MAX_ATTEMPTS": "1",
             "AWS_SECRET_ACCESS_KEY": "tests",
             "PYTHONPATH": library,
+            "no_proxy": "127.0.0.1",
         }
         self._process = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(port)],
-            env={**os.environ, "PYTHONPATH": library},
+            env={"PATH": os.environ["PATH"], **self.environment},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
         )
+
+    @property
+    def foreign_requests(self) -> list[str]:
+        """The requests for other hosts, which were refused."""
+        return self._gateway.foreign_requests
 
     def wait_ready(self) -> None:
         wait_until(self._answers, 60, "moto's server")
@@ -77,6 +135,8 @@ class Ec2:
     def stop(self) -> None:
         self._process.kill()
         self._process.wait()
+        self._gateway.shutdown()
+        self._gateway.server_close()
 
     def _subnet_of(self, address: str) -> str:
         network = str(ipaddress.ip_network(f"{address}/24", strict=False))
@@ -121,5 +181,6 @@ def ec2() -> Iterator[Ec2]:
     try:
         cloud.wait_ready()
         yield cloud
+        assert cloud.foreign_requests == []
     finally:
         cloud.stop()

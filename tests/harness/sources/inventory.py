@@ -52,3 +52,8 @@ class InventoryScript:
 
     def once(self, code: str) -> None:
         self._once.write_text(code)
+
+    @property
+    def has_pending_answer(self) -> bool:
+        """Whether the code of :meth:`once` has not run yet."""
+        return self._once.exists()
