@@ -143,7 +143,7 @@ class _Host:
         if isinstance(value, Mapping):
             value = value.get("__ansible_unsafe", value)
         if value is None or value == "":
-            raise ValueError(f"it has no value for {variable}")
+            raise ValueError(f"it has no value for {variable}. Run ansible-inventory --host to list its variables")
         if isinstance(value, bool) or not isinstance(value, (str, int)):
             raise ValueError(f"{variable} is not a string or a whole number")
         if _TEMPLATE.search(str(value)):
