@@ -100,6 +100,15 @@ class RabbitMQ(System):
                 for server in losers or members[1:]:
                     _evaluate(server, f"rabbit:{function}()", 60)
                     yield f"{function}_app on {server.name}"
+        for emptied in (server for server in servers if f"while {_node(server)} runs with an empty disk" in messages):
+            _evaluate(emptied, "rabbit:stop()", 60)
+            for member in (server for server in servers if not server.lost_data):
+                _wait_for_boot(member)  # a boot that began before the stop may still fail
+                if not member.is_started:
+                    self._start(member)
+                    _wait_for_boot(member)
+            _evaluate(emptied, "rabbit:start()", 60)
+            yield f"stop_app on {emptied.name} while the members boot"
         for server in servers:
             is_advised = "start_app" in result["unreachable_nodes"].get(_node(server), "")
             if is_advised and _evaluate(server, "rabbit:is_booting()") == "false":

@@ -31,6 +31,21 @@ def some(names: Collection[str]) -> str:
     return ", ".join(sorted(names)[:_MOST_NAMED]) + more
 
 
+def restore_quorum(absent: frozenset[str], emptied: frozenset[str]) -> str:
+    """Explain how to bring back a quorum.
+
+    :param emptied: those of ``absent`` that run Mnesia with an empty disk. A member that boots tries to merge its
+        schema with theirs, and fails.
+    """
+    if_gone = f'see "Most members are gone" in {GUIDE}'
+    if not emptied or emptied == absent:
+        return f"Bring back {some(absent)}, or {if_gone}"
+    return (
+        f"Members cannot boot while {some(emptied)} runs with an empty disk. Run rabbitmqctl stop_app there, start "
+        f"{some(absent - emptied)}, and then run rabbitmqctl start_app there. If that is not possible, {if_gone}"
+    )
+
+
 def why_inactive(view: RabbitView) -> str:
     """Explain why RabbitMQ does not run on an Erlang node that responds."""
     peers = f" ({some(view.peers)})" if view.peers else ""

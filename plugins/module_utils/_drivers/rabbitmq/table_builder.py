@@ -83,16 +83,9 @@ def blocker_of(layout: Layout) -> Blocker:
             return Blocker(f"{view.observer} reports a partition from {messages.some(view.table.partitions)}", True)
     count, quorum = len(main.members), quorum_of(len(main.members))
     if len(inside) < quorum:
-        # With Mnesia, a member can fail to boot while an empty node of another member's name runs.
-        emptied = messages.some(layout.emptied) if main.store == MNESIA else ""
-        if_boot_fails = (
-            f". If a member fails to boot, run rabbitmqctl stop_app on {emptied} until it is up" if emptied else ""
-        )
-        return Blocker(
-            f"only {len(inside)} of {count} members run, and a quorum is {quorum}. Bring back "
-            f'{messages.some(main.members - layout.running)}, or see "Most members are gone" in {messages.GUIDE}'
-            + if_boot_fails
-        )
+        emptied = layout.emptied if main.store == MNESIA else frozenset()
+        advice = messages.restore_quorum(main.members - layout.running, emptied)
+        return Blocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
     if not any(map(has_quorum, inside)):
         return Blocker(f"no member can prove a quorum: {next(_network_faults(layout), 'the member lists differ')}")
     for view in layout.related.values():

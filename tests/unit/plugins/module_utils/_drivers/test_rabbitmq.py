@@ -207,6 +207,15 @@ def test_nothing_is_changed_while_members_differ(change: dict[str, Any], blocker
     assert result.actions[D] in ("no_quorum", "partitioned")
 
 
+@pytest.mark.parametrize("store", ["mnesia", KHEPRI])
+def test_emptied_node_that_keeps_a_member_from_booting_is_named(store: str) -> None:
+    views = {A: clustered(A, B, C, store=store)[A], **clustered(C, store=store)}
+    result = planned(views, A, B, C)
+    assert result.verdict == "no_quorum"
+    assert ("stop_app" in result.text) == (store != KHEPRI)
+    assert (f"start {B}," in result.text) == (store != KHEPRI)
+
+
 def test_members_must_prove_their_quorum() -> None:
     views = clustered(A, B, C)
     assert planned(views).verdict == "whole"
