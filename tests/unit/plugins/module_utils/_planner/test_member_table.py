@@ -20,6 +20,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes impo
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable, View
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence, Policy
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables.voting import VotingRules
 from hypothesis import example, given, settings
@@ -295,3 +296,17 @@ def test_minority_source_removes_a_dead_member_only_if_it_lists_replacements() -
     found, _rules = planned(_cluster(3, dead="kv3"), ["kv1", "kv4", "kv5"], LIVE)
     assert [action.node for action in found.prunes] == ["kv3"]
     assert ("kv2", "too_few_desired") in [(action.node, action.reason) for action in found.refusals]
+
+
+def test_nodes_of_another_cluster_are_not_replacements_for_a_dead_member() -> None:
+    desired = ["kv1", "kv4", "kv5"]
+    observation = _cluster(3, dead="kv3").observe(desired)
+    table = replace(observation.member_table, barred={"kv4": (Reason.SPLIT, "it is in another cluster")})
+    found = plan(
+        Discovery.complete(map(Node, desired)),
+        replace(observation, member_table=table),
+        LIVE,
+        VotingRules(reversible=False, drain=True),
+        absence=WITH_STATE,
+    )
+    assert ("kv3", "too_few_desired") in [(action.node, action.reason) for action in found.refusals]
