@@ -67,7 +67,8 @@ class Changes:
             if problem:
                 return problem
         running = layout.running | {node}
-        await self._run(member.observer, ADD_REPLICAS, node, running, store=Atom(member.store), grow=self._grow)
+        inputs = {"listed": member.members | {node}, "store": Atom(member.store), "grow": self._grow}
+        await self._run(member.observer, ADD_REPLICAS, node, running, **inputs)
 
         async def has_replicas() -> bool:
             status = await self._queries.replica_status(member, running, {node})

@@ -245,10 +245,11 @@ not F@has_replica_on(Node, Queue), F@has_quorum(Queue, Survey)] end, F@is_coordi
 -> case ra:members(Coordinators) of {ok, Servers, _} -> lists:member({rabbit_stream_coordinator, Node}, Servers); _ ->
 false end end, F@add_to_coordinator = fun (Node, Coordinators) -> F@wait_until(fun() -> F@is_coordinator_member(Node,
 Coordinators) orelse begin [ra:cast_aux_command(Server, maybe_resize_coordinator_cluster) || Server <- Coordinators],
-false end end) end, F@main = fun (#{node := Node, members := Members, store := Store, grow := Grow}) -> Coordinators =
-F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey = F@survey_replicas([Node | Members]),
-F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, F@members(Store), Survey), Coordinators =:= [] orelse
-F@add_to_coordinator(Node, Coordinators), ok end) end, F@main(Script@inputs)
+false end end) end, F@main = fun (#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow})
+-> Coordinators = F@stream_coordinators(Members, Node), F@with_change_lock(Members, fun() -> Survey =
+F@survey_replicas([Node | Members]), F@restore_replicas(Node, Survey), Grow andalso F@grow_all(Node, Listed ++
+F@members(Store), Survey), Coordinators =:= [] orelse F@add_to_coordinator(Node, Coordinators), ok end) end,
+F@main(Script@inputs)
 """)
 
 AT_RISK = _link(r"""

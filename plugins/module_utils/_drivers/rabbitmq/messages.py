@@ -19,9 +19,10 @@ RUNS_OUTSIDE = (
 )
 FORGOTTEN = "the cluster has forgotten it, and it still has its old member list"
 REJOIN_FORGOTTEN = (
-    "its member list is stale, so it cannot rejoin as it is. The other members need no restart. If it serves clients, "
-    "move its messages to the cluster. Then end its process, rename its data directory and start it, and the next run "
-    f'joins it. See "A forgotten node comes back" in {GUIDE}'
+    "its member list is stale, so it cannot rejoin as it is. First check that the cluster has your queues: if its "
+    "members were replaced with empty nodes, this node has the only copy. Otherwise the members need no restart. If "
+    "the node serves clients, move its messages to the cluster. Then end its process, rename its data directory and "
+    f'start it, and the next run joins it. See "A forgotten node comes back" in {GUIDE}'
 )
 
 
@@ -132,6 +133,8 @@ def replica_faults(problems: Iterable[ReplicaProblem], version: str) -> Iterator
                 f"{node} is not yet a member of the stream coordinator. RabbitMQ adds it within a minute. If it does "
                 "not, restart the members one at a time"
             )
+        elif problem == "missing":
+            yield f"{node} has lost its replica of {some(queues)}. List the node to have it restored, or remove it"
         elif problem == "learner":
             yield f"the new replica of {some(queues)} on {node} has no vote until it has caught up"
         elif problem == "unknown":

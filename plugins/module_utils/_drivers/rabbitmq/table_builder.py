@@ -169,8 +169,17 @@ def _faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) 
     """Describe the queues and streams that tolerate fewer failures than their replicas suggest."""
     if replicas.error:
         yield f"the state of the quorum queues and streams is unknown: {replicas.error}. {_IF_SLOW}"
-    # The join replaces the old replicas of a node.
-    yield from messages.replica_faults((one for one in replicas.problems if one.node not in joining), main.version)
+    if any(one.problem == "not_member" and one.node in main.members for one in replicas.problems):
+        # Khepri returns an empty list if its query fails. The advice would be to remove healthy replicas.
+        yield f"the state of the quorum queues and streams is unknown: {main.observer} could not list the members"
+        return
+    # A join replaces the old replicas of a node, and the plan restores those that a listed member lacks.
+    problems = (
+        one
+        for one in replicas.problems
+        if one.node not in joining and not (one.problem == "missing" and one.node in replicas.lacking)
+    )
+    yield from messages.replica_faults(problems, main.version)
 
 
 def _notes(views: Collection[RabbitView]) -> Iterator[str]:

@@ -7,6 +7,7 @@
 %% Inputs
 %%   node      the member that gets the replicas
 %%   members   the running members, which are locked against other changes
+%%   listed    all members, running or not, as the driver observed them
 %%   store     mnesia | khepri
 %%   grow      true to add a replica of every quorum queue and stream
 %% Result
@@ -27,12 +28,13 @@
 -import(replica_states, [survey_replicas/1, replica_problem/3, has_quorum/2, others_hold_all_messages/3]).
 -import(pending, [pending_replicas/0, save_pending_replicas/1, add_pending_replicas/1]).
 
-main(#{node := Node, members := Members, store := Store, grow := Grow}) ->
+main(#{node := Node, members := Members, listed := Listed, store := Store, grow := Grow}) ->
     Coordinators = stream_coordinators(Members, Node),
     with_change_lock(Members, fun() ->
         Survey = survey_replicas([Node | Members]),
         restore_replicas(Node, Survey),
-        Grow andalso grow_all(Node, members(Store), Survey),
+        %% Khepri returns an empty list if its query fails. Every replica would then seem to be on a forgotten node.
+        Grow andalso grow_all(Node, Listed ++ members(Store), Survey),
         Coordinators =:= [] orelse add_to_coordinator(Node, Coordinators),
         ok
     end).

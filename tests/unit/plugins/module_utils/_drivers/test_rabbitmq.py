@@ -11,6 +11,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, cast
+from unittest.mock import AsyncMock, Mock, patch
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
@@ -18,6 +19,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.opener import connection_phases
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import change_results
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import changes as changes_module
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.change_results import problem_in
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import ClusterQueries
@@ -44,7 +46,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_tab
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import READY, TERMINATING, Discovery, Node
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.observation import Observation, Unreachable
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.outcomes import Failed, Unknown
-from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import PRUNE, Action, Plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.plan import CONNECT, PRUNE, Action, Plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.reasons import Reason
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
 from ansible_collections.selfheal.cluster.plugins.module_utils._planner.verdict import verdicts
@@ -230,10 +232,41 @@ def test_cluster_is_not_whole_if_the_replica_check_times_out() -> None:
     assert planned(clustered(A, B, C), failing="replica_status").verdict == "not_whole"
 
 
-@pytest.mark.parametrize("problem", sorted(set(REPLICA_PROBLEMS) - {"missing"}))
+@pytest.mark.parametrize("problem", REPLICA_PROBLEMS)
 def test_cluster_is_not_whole_while_a_replica_cannot_vote(problem: str) -> None:
     replicas = ReplicaStatus(problems=(ReplicaProblem(problem, C, "queue://orders"),))
     assert planned(clustered(A, B, C), replicas=replicas).verdict == "not_whole"
+
+
+def test_missing_replica_that_the_plan_restores_is_not_also_a_fault() -> None:
+    replicas = ReplicaStatus(frozenset({C}), (ReplicaProblem("missing", C, "queue://orders"),))
+    result = planned(clustered(A, B, C), replicas=replicas)
+    assert (result.actions, result.plan.blockers) == ({C: "connect"}, ())
+
+
+def test_shrink_is_advised_only_for_a_node_that_is_not_a_member() -> None:
+    def with_replica_on(node: str) -> Result:
+        replicas = ReplicaStatus(problems=(ReplicaProblem("not_member", node, "queue://orders"),))
+        return planned(clustered(A, B, C), replicas=replicas)
+
+    assert f"shrink {D}" in with_replica_on(D).text
+    assert "shrink" not in with_replica_on(C).text
+
+
+def test_script_that_adds_replicas_is_given_the_members_that_are_down_too() -> None:
+    members = Mock(call=AsyncMock(return_value="ok"))
+    changes = Changes(members, cast(ClusterQueries, Queries()), grow=True, may_lose=lambda _queue: False)
+    views = clustered(A, B, C)
+    del views[C]
+    with patch.object(changes_module, "script_call") as script_call:
+        asyncio.run(changes.make(Action(CONNECT, B, Reason.MISSING, A), Layout(views)))
+    inputs = script_call.call_args.kwargs
+    assert (inputs["members"], inputs["listed"]) == ({A, B}, {A, B, C})
+
+
+def test_survivor_beside_a_new_cluster_of_the_same_names_is_said_to_have_the_only_copy() -> None:
+    survivor = replace(clustered(A, B, C)[A], state="booting")
+    assert "only copy" in planned({A: survivor, **clustered(B, C)}, without_queues=(B, C)).text
 
 
 @pytest.mark.parametrize("cluster_id", ["id", ""], ids=["with cluster ID", "with definitions loaded at boot"])
