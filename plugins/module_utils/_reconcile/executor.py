@@ -128,6 +128,12 @@ class Executor:
             self._state.table.clear_intent()
 
 
+def pruned_nodes(outcomes: Outcomes) -> frozenset[str]:
+    return frozenset(
+        action.node for action, outcome in outcomes.items() if action.kind == PRUNE and isinstance(outcome, Done)
+    )
+
+
 def failed_nodes(outcomes: Outcomes) -> frozenset[str]:
     """Return the nodes whose action failed and is not retried in this run.
 

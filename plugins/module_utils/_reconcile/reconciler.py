@@ -30,7 +30,7 @@ from .._state.directory import StateError
 from .._state.topology_state import TopologyState
 from .._strategies.registry import options_of
 from .debug_log import log_discovery, log_duration, log_observation, log_plan
-from .executor import Executor, Outcomes, failed_nodes, pending_nodes
+from .executor import Executor, Outcomes, failed_nodes, pending_nodes, pruned_nodes
 
 log = logging.getLogger(__name__)
 
@@ -308,6 +308,7 @@ class Reconciler:
     async def _verify_changes(self, applied: Snapshot, outcomes: Outcomes) -> Plan:
         """Wait until the members show the changes, except failed and pending ones. Return what remains to be done."""
         discovery, earlier = applied.discovery, applied.earlier
+        self._state.cluster.record_removal(pruned_nodes(outcomes))
         pending = pending_nodes(outcomes)
         not_awaited = failed_nodes(outcomes) | pending
         observation = await self._wait_until_settled(

@@ -8,7 +8,7 @@ This applies to each member table with a ``cluster_id``, which a driver sets if 
 
 from __future__ import annotations
 
-from typing import Optional
+from typing import AbstractSet, Optional
 
 from .._model.member_table import MemberTable
 from .schema import KnownCluster
@@ -57,13 +57,23 @@ class ClusterIdentity:
         if is_stored and seen != known:
             self._store.update(lambda state: setattr(state, "cluster", seen))
 
+    def record_removal(self, names: AbstractSet[str]) -> None:
+        """Drop the members that this run has removed, so that a cluster which it shrinks to one node stays known."""
+        known = self._store.state.cluster
+        if known and not names.isdisjoint(known.members.values()):
+            rest = known._replace(members={key: name for key, name in known.members.items() if name not in names})
+            self._store.update(lambda state: setattr(state, "cluster", rest))
+
 
 def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
-    """Compare the cluster IDs, or else the members. An empty lone node may be a member that lost its disk."""
+    """Compare the cluster IDs, or else the members.
+
+    A lone node may be a member that lost its disk, even if it has data: clients may have written to it since.
+    """
     if known.id and table.cluster_id:
         return known.id == table.cluster_id
     ids = {entry.id for entry in table.entries}
-    return not ids.isdisjoint(known.members) if table.established else ids == known.members.keys()
+    return not ids.isdisjoint(known.members) if table.established and len(ids) > 1 else ids == known.members.keys()
 
 
 def _abbreviate_names(names: list[str]) -> str:

@@ -38,7 +38,7 @@ def identity(directory: Path, **policy: bool) -> ClusterIdentity:
         (table("abc", "one"), table("cde"), False),
         (table("abc"), table("de"), True),
         (table("abc"), table("a"), True),
-        (table("abc"), table("a", established=True), False),
+        (table("abc"), table("a", established=True), True),
         (table("a", established=True), table("a"), False),
         (table("a", "one"), table("b", "two"), False),
         (table("abc", None), table("de", None), False),
@@ -51,7 +51,7 @@ def identity(directory: Path, **policy: bool) -> ClusterIdentity:
         "no id and a common member",
         "no id and no common member",
         "no id and a member without its disk",
-        "no id and a survivor with data",
+        "no id and a lone member to which clients have written",
         "no id and a single node whose queues are empty",
         "an empty node was no cluster",
         "driver that creates no clusters",
@@ -63,6 +63,13 @@ def test_cluster_is_recognised_by_its_id_or_members(
     identity(tmp_path).record(known, may_replace=False)
     identity(tmp_path).record(seen, may_replace=True)
     assert bool(identity(tmp_path).mismatch(seen)) == is_new
+
+
+@pytest.mark.parametrize(("removed", "is_new"), [({"node-b", "node-c"}, False), ({"node-b"}, True)])
+def test_cluster_without_an_id_stays_known_if_runs_shrink_it_to_one_node(tmp_path, removed, is_new):
+    identity(tmp_path).record(table("abc"), may_replace=True)
+    identity(tmp_path).record_removal(removed)
+    assert bool(identity(tmp_path).mismatch(table("a"))) == is_new
 
 
 def test_only_a_real_run_with_consent_replaces_the_known_cluster(tmp_path: Path) -> None:
