@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Iterator, Sequence
 
 from .._model.graph import islands
-from .._model.nodes import FAILED, NOT_READY, TERMINATING, Discovery
+from .._model.nodes import COMPLETE, FAILED, NOT_READY, TERMINATING, Discovery
 from .._model.observation import Observation
 from .._model.plan import KEEP, PRUNE, Action, Plan
 from .._model.policy import Absence, Policy
@@ -97,10 +97,10 @@ def _prune_blockers(discovery: Discovery, observation: Observation, policy: Poli
         yield observation.member_table.in_progress
     yield from observation.member_table.faults if observation.member_table else ()
     if not discovery.nodes and (observation.members or not policy.allow_empty):
-        yield (
-            "the discovery is empty: the source lists no nodes, so the cluster is not reported as whole. Check the "
-            "source, or set policy.allow_empty: true if an empty list is expected"
-        )
+        advice = "Check the source, or set policy.allow_empty: true if an empty list is expected"
+        if discovery.status != COMPLETE:
+            advice = "Part of the source could not be read: fix that first"
+        yield f"the discovery is empty: the source lists no nodes, so the cluster is not reported as whole. {advice}"
 
 
 def _relevant_nodes(discovery: Discovery, observation: Observation, policy: Policy) -> frozenset[str]:

@@ -298,6 +298,14 @@ def test_empty_discovery_converges_only_with_allow_empty_and_no_members(observat
     assert bool(found.blockers) != converged
 
 
+def test_allow_empty_is_not_advised_if_the_empty_discovery_is_partial() -> None:
+    (complete,) = plan(discovered(), FIVE, AT_ONCE, EXCLUSIVE).blockers
+    partial = plan(Discovery.partial([], ["a host has no address"]), FIVE, AT_ONCE, EXCLUSIVE).blockers
+    assert "allow_empty" in complete
+    assert "could not be read" in " ".join(partial)
+    assert "allow_empty" not in " ".join(partial)
+
+
 def test_member_is_not_pruned_without_poll_history_if_absence_is_required() -> None:
     found = plan(discovered(1, 2, 3, 4), FIVE, Policy(scope=("app@*",), absent_for_live=300.0), EXCLUSIVE)
     assert [action.reason for action in found.refusals] == ["not_yet"]
