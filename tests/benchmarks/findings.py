@@ -34,6 +34,7 @@ ROWS = (
     "fleet_loop",
     "etcd",
     "rabbitmq",
+    "rolling",
 )
 
 

@@ -1,0 +1,71 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A rolling restart of three etcd members that are killed as in a reboot, while a client writes.
+
+The baseline is a play with ``serial: 1`` and a wait for the port. The gate's cost for a member is the time in both
+calls of ``maintenance``.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from tests.benchmarks.findings import Finding
+from tests.harness.ansible.command import Ansible, Run
+from tests.harness.etcd import Member, etcds
+from tests.harness.rolling import etcd_numbers, etcd_writer, service_hosts
+
+_OURS, _BASELINE = "the playbook rolling", "serial: 1 and wait_for"
+_RESTART = {"ansible.builtin.systemd_service": {"name": "etcd", "state": "restarted"}}
+_WAIT = {"ansible.builtin.wait_for": {"host": "{{ node_address }}", "port": 2379}}
+_DOWNTIME = 2.0
+"""Seconds between the kill and the start. A member that is back within the election timeout would hide the election."""
+
+
+def _reboot(member: Member) -> None:
+    """Return once the member is healthy, so that all the time in the gate is the gate's own."""
+    member.kill()
+    time.sleep(_DOWNTIME)
+    member.start()
+    member.wait_until_healthy()
+
+
+def _gate_seconds(run: Run) -> float:
+    """Return the longest time that the two calls took for one member."""
+    waits = [line["result"]["waited"] for line in run.results if line["action"] == "selfheal.cluster.maintenance"]
+    return float(max(begin + end for begin, end in zip(waits[::2], waits[1::2], strict=True)))
+
+
+def findings(quick: bool) -> Iterator[Finding]:
+    gaps: dict[str, list[float]] = {_OURS: [], _BASELINE: []}
+    gates = []
+    with etcds(3) as members, TemporaryDirectory() as directory:
+        home = Path(directory)
+        ansible = Ansible(home)
+        topology = {"strategy": "static", "config": {"nodes": [member.node for member in members]}, "driver": "etcd"}
+        inventory = {"plugin": "selfheal.cluster.nodes", "topologies": {"kv": topology}}
+        (home / "app.cluster.yml").write_text(json.dumps(inventory))
+        (home / "restart.yml").write_text(json.dumps([{**_RESTART, "delegate_to": "{{ rolling_node.host }}"}]))
+        play = [{"hosts": "cluster_kv", "serial": 1, "gather_facts": False, "tasks": [_RESTART, _WAIT]}]
+        contestants = {
+            _OURS: partial(ansible.playbook, "selfheal.cluster.rolling", "-e", "rolling_tasks=restart.yml"),
+            _BASELINE: partial(ansible.playbook, play),
+        }
+        with service_hosts(home, {f"kv.{one.name}": partial(_reboot, one) for one in members}) as restarted:
+            for _run in range(1 if quick else 5):
+                for name, roll in contestants.items():
+                    restarted.clear()
+                    with etcd_writer(members) as writer:
+                        run = roll("-i", "app.cluster.yml").ok()
+                    assert len(set(restarted)) == len(members)
+                    assert writer.acknowledged.keys() <= etcd_numbers(members[0])
+                    gaps[name].append(writer.longest_gap)
+                    gates += [_gate_seconds(run)] if name == _OURS else []
+    yield Finding("Restart etcd: longest gap between writes", 3, gaps, goals={_BASELINE: 1 / 3})
+    yield Finding("Restart etcd: time in the gate for one member", 3, {_OURS: gates}, at_most=3.0)
