@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all long khepri ansible kubernetes extended faults soak systemd releases bench fuzz molecule integration gates \
+.PHONY: help demo test test-all long khepri redis ansible kubernetes extended faults soak systemd releases bench fuzz molecule integration gates \
 	build docs lint unit system setup constraints clean
 
 # Tests in one file share their servers. They mostly wait, so three workers run per core.
@@ -53,6 +53,11 @@ khepri: ## Test the rabbitmq driver with RabbitMQ 4.2 (from conda-forge) and its
 	@TEST_KHEPRI=1 CORES=$${CORES:-newest} scripts/with-conda rabbitmq-server=4.2 scripts/test --numprocesses 3 --dist loadfile --no-loadscope-reorder \
 		$(RABBITMQ) tests/system/test_rabbitmq_disks.py tests/system/test_rabbitmq_rolling.py tests/system/test_member_tables.py tests/faults/test_rabbitmq.py
 
+redis: ## Test the redis_cluster driver with Redis 8 and Valkey 9 (from conda-forge)
+	@scripts/setup test
+	@for server in redis-server=8 valkey-server=9; do CORES=$${CORES:-newest} scripts/with-conda $$server scripts/test \
+		--numprocesses $$((3 * $$(nproc))) tests/faults/test_redis_cluster.py tests/system/test_redis_cluster*.py || exit; done
+
 ansible: ## Run the main system tests that use Ansible, with each ansible-core
 	@scripts/setup test
 	@scripts/test -m "$(MAIN) and not core" $(PARALLEL) tests/system
@@ -70,9 +75,9 @@ faults: ## Inject faults into sources, members and controllers, and check that n
 	@scripts/setup test
 	@CORES=$${CORES:-newest} scripts/test $(PARALLEL) tests/faults
 
-soak: ## Random faults on real etcd and RabbitMQ clusters; SYSTEMS, SEEDS (1 to 8) and STEPS (25 for each seed) choose them
+soak: ## Random faults on real etcd, RabbitMQ and Redis clusters; SYSTEMS, SEEDS (1 to 8) and STEPS (25 for each seed) choose them
 	@scripts/setup test
-	@scripts/soak $${SYSTEMS:-etcd rabbitmq} --seeds $${SEEDS:-$$(seq 8)} --steps $${STEPS:-25} --jobs $$(nproc)
+	@scripts/soak $${SYSTEMS:-etcd rabbitmq redis_cluster} --seeds $${SEEDS:-$$(seq 8)} --steps $${STEPS:-25} --jobs $$(nproc)
 
 systemd: ## Test the schedule role in a container that boots systemd (as root)
 	@scripts/setup test

@@ -9,8 +9,9 @@ readme: README.md
 authors:
   - The selfheal.cluster maintainers
 description: >-
-  Keep the membership of Erlang, Elixir, ejabberd, etcd and RabbitMQ clusters correct, and that of other systems through
-  commands (the exec driver). Adds missing nodes and removes departed ones. A failed discovery never removes a member.
+  Keep the membership of Erlang, Elixir, ejabberd, etcd, RabbitMQ, Redis and Valkey clusters correct, and that of other
+  systems through commands (the exec driver). Adds missing nodes and removes departed ones. A failed discovery
+  never removes a member.
 license:
   - GPL-3.0-or-later
 tags:
@@ -23,6 +24,8 @@ tags:
   - ejabberd
   - etcd
   - rabbitmq
+  - redis
+  - valkey
   - discovery
 dependencies: {}
 repository: https://github.com/selfheal/cluster

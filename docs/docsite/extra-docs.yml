@@ -26,6 +26,7 @@ sections:
       - erlang
       - elixir
       - rabbitmq
+      - redis_cluster
       - etcd
       - ejabberd
       - exec

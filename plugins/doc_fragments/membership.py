@@ -17,6 +17,8 @@ options:
       - V(ejabberd) manages the members of an ejabberd cluster, over the Erlang distribution protocol.
       - V(etcd) manages the member list of an etcd cluster, over etcd's JSON gateway.
       - V(rabbitmq) manages the members of a RabbitMQ cluster, over the Erlang distribution protocol.
+      - V(redis_cluster) manages the nodes, replicas and slots of a Redis or Valkey cluster. It requires the Python
+        library redis 5 or newer.
       - V(exec) manages any other system. It runs the commands in O(list_nodes), O(connect) and O(disconnect) on the
         host where the module runs.
     type: str
@@ -34,6 +36,8 @@ options:
         C(unsettled_path).
       - V(rabbitmq) takes C(cookie), C(cookie_file), C(epmd_port), C(grow), C(node_name), C(parallel), C(port),
         C(timeout), C(tls) and C(transport).
+      - V(redis_cluster) takes C(create), C(password), C(port), C(rebalance), C(replicas), C(timeout), C(tls) and
+        C(username).
     type: dict
     default: {}
     suboptions:
@@ -69,6 +73,12 @@ options:
           - For V(erlang), V(ejabberd) and V(rabbitmq). The file that contains the cookie, on the host where the module
             runs.
         type: path
+      create:
+        description:
+          - For V(redis_cluster). Whether to form a cluster if all listed nodes are empty. If earlier runs saw another
+            cluster, O(policy.allow_new_cluster) is needed too.
+          - The default is V(false).
+        type: bool
       down_path:
         description:
           - For V(exec). A JMESPath expression like O(driver_config.path) that selects the members that the cluster
@@ -130,7 +140,7 @@ options:
         type: str
       password:
         description:
-          - For V(etcd). The password of O(driver_config.username).
+          - For V(etcd) and V(redis_cluster). The password of O(driver_config.username).
         type: str
       peer_addresses:
         description:
@@ -149,13 +159,27 @@ options:
         type: int
       port:
         description:
-          - For V(erlang), V(ejabberd) and V(rabbitmq). The distribution port, if all members listen on the same fixed
-            port. The port mapper is then not queried. It overrides the ports of the nodes.
+          - For V(erlang), V(ejabberd), V(rabbitmq) and V(redis_cluster). With Erlang nodes it is the distribution port,
+            if all members listen on the same fixed port. The port mapper is then not queried. It overrides the ports of
+            the nodes.
+          - With V(redis_cluster) it is the client port of the nodes that have no port of their own, V(6379) by default.
         type: int
       preset:
         description:
           - For V(erlang). The value V(ejabberd) selects O(driver=ejabberd). It is kept for compatibility.
         type: str
+      rebalance:
+        description:
+          - For V(redis_cluster). Whether to move slots to each primary that is more than 2 percent below an even share.
+            A new node becomes such a primary once all primaries have O(driver_config.replicas) replicas.
+          - The default is V(false).
+        type: bool
+      replicas:
+        description:
+          - For V(redis_cluster). How many replicas each primary should have. Empty nodes and surplus replicas are
+            attached until that is met, and a replica that is needed for it is not removed.
+          - By default, empty nodes are attached until each primary has as many replicas as the primary with the most.
+        type: int
       reversible:
         description:
           - For V(exec). Whether O(connect) can bring back a live member that O(disconnect) removed. If so, live members
@@ -164,16 +188,16 @@ options:
         type: bool
       timeout:
         description:
-          - For V(erlang), V(ejabberd), V(etcd), V(exec) and V(rabbitmq). With V(exec) it is the timeout for each
-            command, V(10s) by default.
+          - For V(erlang), V(ejabberd), V(etcd), V(exec), V(rabbitmq) and V(redis_cluster). With V(exec) it is the
+            timeout for each command, V(10s) by default.
           - With the other drivers it is the timeout for connecting and authenticating to a member, and separately for
             each call, V(5s) by default. A call that connects members gets 8 more seconds.
         type: str
       tls:
         description:
-          - For V(erlang), V(ejabberd), V(etcd) and V(rabbitmq). The TLS settings, for Erlang nodes that run with
-            C(-proto_dist inet_tls) and for etcd members that serve clients over HTTPS. If it is not set, TLS is not
-            used. V({}) enables TLS with the default settings.
+          - For V(erlang), V(ejabberd), V(etcd), V(rabbitmq) and V(redis_cluster). The TLS settings, for Erlang nodes
+            that run with C(-proto_dist inet_tls) and for other members that serve clients over TLS. If it is not set,
+            TLS is not used. V({}) enables TLS with the default settings.
         type: dict
         suboptions:
           ca_cert:
@@ -234,7 +258,8 @@ options:
         type: bool
       username:
         description:
-          - For V(etcd). The name of a user with the role C(root). It is needed if authentication is enabled.
+          - For V(etcd) and V(redis_cluster). The user to log in as, if authentication is enabled. With etcd it needs
+            the role C(root). With Redis it is an ACL user, V(default) if only a password is set.
         type: str
   connect:
     description:
@@ -287,6 +312,7 @@ options:
           - With O(driver=rabbitmq) and O(driver=ejabberd), patterns for the data that may be lost when a member is
             removed, such as V(queue:shop/orders), V(stream:*) or V(table:archive). A member that holds the only replica
             of any other data is not removed.
+          - With O(driver=redis_cluster), the data of a dead primary is named by its ranges, such as V(slots:0-5460).
         type: list
         elements: str
         default: []
@@ -310,8 +336,9 @@ options:
         default: false
       allow_new_cluster:
         description:
-          - With O(driver=rabbitmq), whether a run may create or adopt a cluster in place of the cluster that the state
-            directory knows. Otherwise such a run changes nothing, and its verdict is not V(whole).
+          - With O(driver=rabbitmq) and O(driver=redis_cluster), whether a run may create or adopt a cluster in place of
+            the cluster that the state directory knows. Otherwise such a run changes nothing, and its verdict is not
+            V(whole).
           - Set it for one run after the old cluster is lost, or permanently if the cluster's data is disposable. The
             first cluster of a topology does not need it.
         type: bool
@@ -331,6 +358,7 @@ options:
           - With O(driver=etcd) and O(driver=rabbitmq), whether a running member may be removed. O(policy.prune_live)
             must allow it too. The member first transfers any leadership. It is removed last, and
             only if the remaining members have a quorum.
+          - With O(driver=redis_cluster), whether the slots of a running primary may be moved so that it can be removed.
         type: bool
         default: false
       fence:
@@ -360,6 +388,7 @@ options:
         description:
           - With O(driver=etcd) and O(driver=rabbitmq), how many voter failures the cluster must still tolerate after a
             running member is removed, from 0 to 1000. Even with 0, no removal may cost the cluster its quorum.
+          - With O(driver=redis_cluster), it also is the number of replicas that a primary must keep.
         type: int
         default: 0
       on_unreachable:

@@ -35,6 +35,7 @@ ROWS = (
     "etcd",
     "rabbitmq",
     "rolling",
+    "redis_cluster",
 )
 
 

@@ -22,6 +22,7 @@ _LIMITS = {
     "etcd.members": ("_COMMIT",),
     "exec.changes": ("_CONNECT_TIMEOUT", "_REMOVAL_TIMEOUT"),
     "rabbitmq.changes": ("_REPLICAS",),
+    "redis_cluster.driver": ("GOSSIP", "_SYNC"),
     "table_driver": ("_PROPAGATION_TIMEOUT", "_RETRY_TIMEOUT"),
 }
 

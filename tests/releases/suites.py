@@ -93,6 +93,19 @@ SOFTWARE = {
                 *(f"tests/system/test_etcd{suffix}.py" for suffix in ("", "_access", "_members", "_progress", "_runs")),
             ),
         ),
+        *(
+            Software(
+                name,
+                (program,),
+                (program,),
+                "creating, growing and draining a cluster, lost disks, new addresses, TLS and interrupted migrations",
+                (
+                    *(f"tests/system/test_redis_cluster{suffix}.py" for suffix in ("", "_access", "_repair")),
+                    "tests/faults/test_redis_cluster.py",
+                ),
+            )
+            for name, program in (("Redis", "redis-server"), ("Valkey", "valkey-server"))
+        ),
         Software(
             "Elixir",
             ("elixir",),
@@ -151,6 +164,10 @@ SUITES = {
         *(
             Suite(f"rabbitmq-{series}", "conda-forge", {"RabbitMQ": series}, from_conda=True)
             for series in ("3.12", "3.13", "4.1", "4.2")
+        ),
+        *(
+            Suite(f"{name.lower()}-{series}", "conda-forge", {name: series}, from_conda=True)
+            for name, series in (("Redis", "8"), ("Valkey", "8"), ("Valkey", "9"))
         ),
     )
 }

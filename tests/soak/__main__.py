@@ -28,8 +28,9 @@ from tests.soak.soak import Soak, Violation
 from tests.soak.steps import format_steps, generate_steps, parse_steps
 from tests.soak.systems.etcd import Etcd
 from tests.soak.systems.rabbitmq import RabbitMQ
+from tests.soak.systems.redis_cluster import RedisCluster
 
-SYSTEMS = {"etcd": Etcd, "rabbitmq": RabbitMQ}
+SYSTEMS = {"etcd": Etcd, "rabbitmq": RabbitMQ, "redis_cluster": RedisCluster}
 _NAMESPACES = ["--net", "--mount", "--uts", "--pid", "--mount-proc", "--fork", "--kill-child"]
 _MOST_STEPS = 500
 """A seed has addresses for 254 servers, and about one step in six needs a new one."""
@@ -74,7 +75,7 @@ def _run_seed(arguments: argparse.Namespace) -> int:
         sys.exit("--inside changes the network and the mounts, so it needs the namespaces that scripts/soak creates")
     (name,), (seed,) = arguments.systems, arguments.seeds
     system = SYSTEMS[name]()
-    steps = arguments.replay or generate_steps(seed, arguments.steps, system.most_servers)
+    steps = arguments.replay or generate_steps(seed, arguments.steps, system.most_servers, system.fewest_servers)
     logs = ROOT / ".build" / "soak" / f"{name}-{seed}"
     shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True)

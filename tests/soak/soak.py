@@ -27,7 +27,7 @@ from tests.soak.controller import Run
 from tests.soak.network import CONTROLLER, Network
 from tests.soak.server import Server
 from tests.soak.source import Source
-from tests.soak.steps import FIRST_SERVERS, RECOVER, Step
+from tests.soak.steps import RECOVER, Step, first_servers
 from tests.soak.systems.base import MEMBERS, Options, Result, System, VotingGroups, messages_of
 
 T = TypeVar("T")
@@ -63,7 +63,7 @@ class Soak:
         self._options = self._default_options()
 
     def start(self) -> None:
-        self._listed = [self._new_server(name) for name in FIRST_SERVERS]
+        self._listed = [self._new_server(name) for name in first_servers(self._system.fewest_servers)]
         self._system.start_first(self._listed)
         self._converge(Step(RECOVER))
         self._system.create_data(self._listed[0])

@@ -17,7 +17,6 @@ import random
 from collections.abc import Iterator
 from typing import NamedTuple
 
-FIRST_SERVERS = ("s1", "s2", "s3")
 SOURCE_FAULTS = ("servfail", "nxdomain", "timeout", "empty", "incomplete")
 RECOVER = "recover"
 SERVER_COUNTS = {
@@ -83,18 +82,23 @@ def _parse_step(text: str) -> Step:
     return Step(fault, arguments, (kills[0][0], float(kills[0][2])) if kills else None, "twice" in words)
 
 
-def generate_steps(seed: int, count: int, most_servers: int) -> list[Step]:
+def first_servers(count: int) -> list[str]:
+    return [f"s{number}" for number in range(1, count + 1)]
+
+
+def generate_steps(seed: int, count: int, most_servers: int, fewest_servers: int = 3) -> list[Step]:
     """Return ``count`` random steps, of which the last is a ``recover``."""
-    return [*itertools.islice(_endless_steps(random.Random(seed), most_servers), count - 1), Step(RECOVER)]
+    steps = _endless_steps(random.Random(seed), most_servers, fewest_servers)
+    return [*itertools.islice(steps, count - 1), Step(RECOVER)]
 
 
-def _endless_steps(rng: random.Random, most_servers: int) -> Iterator[Step]:
+def _endless_steps(rng: random.Random, most_servers: int, fewest_servers: int) -> Iterator[Step]:
     """Yield faults and recoveries.
 
     The faults may take the quorum away for a time, but never for good: between two recoveries at most one server loses
     its data, and the process of at least one member keeps running.
     """
-    listed = list(FIRST_SERVERS)
+    listed = first_servers(fewest_servers)
     new_names = (f"s{number}" for number in itertools.count(len(listed) + 1))
     while True:
         untouched, faults = list(listed), []
@@ -106,7 +110,7 @@ def _endless_steps(rng: random.Random, most_servers: int) -> Iterator[Step]:
                 excluded.update(_ENDS_PROCESS)
             if len(listed) >= most_servers:
                 excluded.add("list")
-            if len(listed) <= len(FIRST_SERVERS):
+            if len(listed) <= fewest_servers:
                 excluded.add("unlist")
             if not faults:
                 excluded.add("wait")

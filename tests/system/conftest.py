@@ -62,6 +62,7 @@ _CORE_FILES = (
     "test_prometheus",
     "test_rabbitmq",
     "test_rancher",
+    "test_redis_cluster",
 )
 
 

@@ -57,6 +57,8 @@ RUN_BY_PAGE = {
     ("quickstart.rst", "text"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("quickstart.rst", "yaml"): "test_docs_quickstart.py::test_quick_start_prints_the_documented_output",
     ("rolling.rst", "text"): "test_rolling.py::test_playbook_of_the_guide_restarts_etcd_without_losing_a_write",
+    ("redis_cluster.rst", "shell"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
+    ("redis_cluster.rst", "text"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
     ("awx.rst", "yaml+jinja"): "test_awx_jobs.py::test_prune_workflow_waits_for_approval",
 }
 _TASKS = "test_role_tasks.py::test_the_documented_tasks_heal_and_then_change_nothing"

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.soak.steps import FIRST_SERVERS, RECOVER, SERVER_COUNTS, format_steps, generate_steps, parse_steps
+from tests.soak.steps import RECOVER, SERVER_COUNTS, first_servers, format_steps, generate_steps, parse_steps
 
 SEEDS = range(30)
 
@@ -29,7 +29,7 @@ def test_default_seeds_use_every_fault() -> None:
 
 def test_faults_never_destroy_the_quorum_for_good() -> None:
     for seed in SEEDS:
-        listed, destroyed = set(FIRST_SERVERS), 0
+        listed, destroyed = set(first_servers(3)), 0
         for fault, servers, *_controller in generate_steps(seed, 100, 5):
             destroyed = 0 if fault == RECOVER else destroyed + (fault in ("wipe", "replace", "replace-host"))
             listed -= {servers[0]} if fault in ("unlist", "replace", "replace-host") else set()

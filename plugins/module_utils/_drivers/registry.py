@@ -14,6 +14,7 @@ from .erlang import driver as erlang
 from .etcd import driver as etcd
 from .exec import driver as exec_driver
 from .rabbitmq import driver as rabbitmq
+from .redis_cluster import driver as redis_cluster
 
 _DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
     "erlang": (erlang.ErlangDriver, erlang.OPTIONS),
@@ -21,6 +22,7 @@ _DRIVERS: Mapping[str, tuple[Callable[[Topology], Driver], DriverOptions]] = {
     "etcd": (etcd.EtcdDriver, etcd.OPTIONS),
     "exec": (exec_driver.ExecDriver, exec_driver.OPTIONS),
     "rabbitmq": (rabbitmq.RabbitDriver, rabbitmq.OPTIONS),
+    "redis_cluster": (redis_cluster.RedisClusterDriver, redis_cluster.OPTIONS),
 }
 NAMES = tuple(_DRIVERS)
 

@@ -18,6 +18,7 @@ from .._model.observation import Observation
 from .._model.policy import Policy
 from .._model.readiness import Readiness, ReplicaGroup
 from .._model.reasons import Reason
+from .._model.shards import ShardMap
 from .base import Obstacle
 
 _MAX_NAMES = 3
@@ -128,9 +129,23 @@ class StopRules:
             advice = "To put it back into service, run selfheal.cluster.maintenance for it with state: absent"
             yield Obstacle(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
+    def _shard_obstacles(self, name: str, shards: ShardMap) -> Iterator[Obstacle]:
+        """Check ``min_tolerance`` within the member's shard. A primary hands its vote to a replica before it stops."""
+        primary = (shards.members[name].primary if name in shards.members else None) or name
+        spare = len({primary, *shards.synced_replicas_of(primary)} - {name}) - 1
+        if primary in shards.owners and 0 <= spare < self._policy.min_tolerance:
+            yield Obstacle(
+                Reason.MIN_TOLERANCE,
+                f"without {name}, its shard would tolerate {spare} more failures, and policy.min_tolerance is "
+                f"{self._policy.min_tolerance}. Add replicas, or lower policy.min_tolerance",
+            )
+
     def _quorum_obstacles(self, name: str, table: MemberTable) -> Iterator[Obstacle]:
         if table.blocker:
             yield Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
+            return
+        if table.shards:
+            yield from self._shard_obstacles(name, table.shards)
             return
         voters = {entry.name for entry in table.voters}
         if name not in voters:

@@ -22,10 +22,11 @@ MEMBERS = "members"
 
 
 class System(ABC):
-    """``most_servers``: how many servers the source may list. ``detection_time``: the seconds that a server needs to
-    notice an unresponsive peer."""
+    """``fewest_servers``, ``most_servers``: how many servers the source lists at first, and at most.
+    ``detection_time``: the seconds that a server needs to notice an unresponsive peer."""
 
     driver: str
+    fewest_servers = 3
     most_servers: int
     detection_time: float
 

@@ -1,0 +1,281 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Performs the operations on a Redis Cluster. Each starts from an observation that was made under the lock."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import math
+from typing import Callable, Iterable, Mapping, Optional, Sequence
+
+from ..._model.errors import UnreachableError
+from ..._model.member_table import MemberTable
+from ..._model.nodes import Node
+from ..._model.outcomes import Done, Failed, Outcome, Pending, Unknown
+from ..._model.shards import Migration, range_names, slot_count, slot_list, slot_ranges, slots_text
+from ..._rules.base import is_loss_accepted
+from ..._rules.tables.placement import Move, divide, draining_move, first_primaries, pair_replicas, rebalancing_move
+from ..._rules.tables.sharded import ShardedRules, empty_primaries, shards_of, staying_owners
+from ..common.polling import poll_until
+from .connection import BUS_OFFSET, Command, NodeConnection, Refused
+from .migration import AtomicMigration, End, KeyMigration
+from .nodes import RedisNodes
+from .replies import NodeReport, has_migrateslots
+from .table_builder import unreached_pairs
+
+GOSSIP = 30.0
+"""Seconds for all members to learn of a change. That takes up to half of cluster-node-timeout (15 s by default)."""
+_PART = 2.0
+"""Seconds after which a migration pauses, so that the cluster is observed again and the run can be interrupted."""
+_FAILOVER = 6.0
+"""Seconds after which a failover is requested again. A replica gives up after 5 s."""
+
+Reports = Mapping[str, NodeReport]
+
+
+class Changes:
+    """The operations on one observed state of the cluster.
+
+    :param responding: the members and the empty nodes that responded, by their names in the plan.
+    :param jobs: the atomic migration that this step has started and is still waiting for, if any.
+    """
+
+    def __init__(
+        self,
+        nodes: RedisNodes,
+        rules: ShardedRules,
+        table: MemberTable,
+        responding: Mapping[str, tuple[Node, NodeReport]],
+        jobs: list[AtomicMigration],
+    ) -> None:
+        self._nodes = nodes
+        self._rules = rules
+        self._table = table
+        self._shards = shards_of(table)
+        self._places = {name: node for name, (node, _report) in responding.items()}
+        self._reports = {name: report for name, (_node, report) in responding.items()}
+        self._running = sorted(table.alive)
+        self._jobs = jobs
+
+    async def join(self, name: str) -> Outcome:
+        """Have an empty node meet every member, which is much faster than waiting for gossip."""
+        await self._connection(name).change(await asyncio.gather(*map(self._meet_command, self._running)))
+        return await self._await_links([*self._running, name])
+
+    async def reintroduce(self) -> Outcome:
+        """Have each member meet the members that it does not reach, at their present addresses."""
+        names = {self._reports[name].id: name for name in self._running}
+        pairs = unreached_pairs({number: self._reports[name] for number, name in names.items()})
+        others = sorted({other for _one, other in pairs})
+        commands = dict(zip(others, await asyncio.gather(*(self._meet_command(names[one]) for one in others))))
+        for number, name in names.items():
+            await self._connection(name).change([commands[other] for one, other in pairs if one == number])
+        return await self._await_links(self._running)
+
+    async def add_slots(self) -> Outcome:
+        """Divide the slots of a new cluster among its first primaries."""
+        primaries = first_primaries(self._shards.members, self._rules.replicas or 0)
+        receivers = sorted(name for name in primaries if name not in self._shards.owners) or primaries
+        for name, slots in divide(self._shards.unassigned, receivers).items():
+            await self._connection(name).change([("CLUSTER", "ADDSLOTSRANGE", *_bounds(slots))])
+        return Done()
+
+    async def replicate(self, name: str, primary: str) -> Outcome:
+        await self._insist(name, ("CLUSTER", "REPLICATE", self._reports[primary].id), "I can only replicate a master")
+        return Done()
+
+    async def fail_over(self, replica: str, *mode: str) -> Outcome:
+        """Promote a replica, and wait until every running member knows.
+
+        :param mode: nothing if the primary runs, FORCE if it does not, TAKEOVER if there is no majority to vote.
+        """
+        number = self._reports[replica].id
+        for _attempt in range(int(GOSSIP // _FAILOVER)):
+            await self._insist(replica, ("CLUSTER", "FAILOVER", *mode), tolerated="send CLUSTER FAILOVER to a replica")
+            if await self._await([replica], lambda reports: bool(reports[replica].own.slots), _FAILOVER):
+                break
+        else:
+            return Failed(f"replica {replica} was not elected. Its log has the reason")
+
+        def is_known(reports: Reports) -> bool:
+            return all(number in one.lines and one.lines[number].slots for one in reports.values())
+
+        return (
+            Done() if await self._await(self._running, is_known) else Unknown(f"not all know that {replica} took over")
+        )
+
+    async def rebalance(self, name: str) -> Outcome:
+        move = rebalancing_move(self._shards, name, empty_primaries(self._table))
+        return await self._migrate(move) if move else Done()
+
+    async def finish_migration(self, migration: Migration) -> Outcome:
+        """Finish the slots that an interrupted run left open. The keys that have moved decide the target."""
+        source, target, slots = migration
+        primaries = [name for name in self._running if name != source and not self._shards.members[name].primary]
+        if target not in primaries:
+            counts = [("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slot_list(slots)]
+            holders = [name for name in primaries if any(await self._connection(name).pipeline(counts))]
+            if len(holders) > 1:
+                return Failed(f"{' and '.join(holders)} have keys of {slots_text(slots)}. Run redis-cli --cluster fix")
+            if not primaries or not (holders or self._may_give_up(migration)):
+                return Failed(
+                    f"{slots_text(slots)} were being moved to {target}, which is down and may have the only copy of "
+                    f"some keys. Start it, or list slots:{' and slots:'.join(range_names(slots))} in policy.accept_loss"
+                )
+            target = min(holders or primaries, key=lambda name: name not in staying_owners(self._table))
+        await KeyMigration(self._end(source), self._end(target), self._nodes.access).move_batch(slots, is_resumed=True)
+        return Done()
+
+    async def remove(self, name: str) -> Outcome:
+        """Perform the next part of a removal: pass on the slots, or else move the replicas, reset and forget."""
+        if name in self._shards.owners:
+            if name not in self._running:
+                return await self._reassign(name)
+            return await self._migrate(draining_move(self._shards, name, staying_owners(self._table)))
+        orphans = [one for one in self._shards.replicas_of(name) if one in self._running]
+        owners = staying_owners(self._table) or self._shards.owners.keys() & self._table.alive
+        replicas = {owner: self._shards.replicas_of(owner) for owner in owners}
+        for orphan, primary in pair_replicas(self._shards.members, replicas, orphans, math.inf).items():
+            await self.replicate(orphan, primary)
+        # The reset comes first. A node that is only forgotten keeps its peers, and on Valkey it returns after the ban.
+        # Redis refuses the reset if the node has meanwhile become a primary with keys.
+        if name in self._running:
+            await self._insist(name, ("CLUSTER", "RESET", "HARD"))
+        return await self._forget(name)
+
+    def _connection(self, name: str) -> NodeConnection:
+        return self._nodes.connection(self._places[name])
+
+    def _end(self, name: str) -> End:
+        return End(self._reports[name].id, self._connection(name))
+
+    def _may_give_up(self, migration: Migration) -> bool:
+        """Return True if no key can be only on the target, or the operator accepts the loss.
+
+        The target of a drain owned slots, and these are covered, so a replica has taken over all its keys.
+        """
+        was_drain = migration.source not in self._shards.desired and not self._rules.rebalance
+        names = [f"slots:{name}" for name in range_names(migration.slots)]
+        is_back = migration.target in self._running
+        return was_drain or is_back or all(is_loss_accepted(name, self._rules.accept_loss) for name in names)
+
+    async def _migrate(self, move: Move) -> Outcome:
+        source, target = self._end(move.source), self._end(move.target)
+        if all(has_migrateslots(self._reports[name].info) for name in self._running):
+            self._jobs.append(AtomicMigration(source, target, move.slots, f"from {move.source} to {move.target}"))
+            return await await_job(self._jobs)
+        if self._reports[move.source].has_other_databases:
+            return Failed(f"{move.source} has keys outside database 0. They can be moved once all members run Valkey 9")
+        moved = await KeyMigration(source, target, self._nodes.access).move(move.slots, _PART)
+        left = self._shards.owners[move.source] - moved
+        return _partial(f"{moved} slots moved from {move.source} to {move.target}, {left} left on {move.source}")
+
+    async def _reassign(self, name: str) -> Outcome:
+        """Give the slots of a dead primary to other primaries, without their keys. The new epoch convinces the rest."""
+        slots, number = self._shards.members[name].slots, self._table.by_name[name].id
+        receivers = empty_primaries(self._table)[:1] or sorted(staying_owners(self._table))
+        if not receivers:
+            return Failed("no listed primary runs that could take its slots. List an empty node")
+        for receiver, share in divide(slots, receivers).items():
+            line = self._reports[receiver].lines.get(number)
+            known = share & line.slots if line else 0
+            release: list[Command] = [("CLUSTER", "DELSLOTSRANGE", *_bounds(known))] if known else []
+            claim: list[Command] = [("CLUSTER", "ADDSLOTSRANGE", *_bounds(share)), ("CLUSTER", "BUMPEPOCH")]
+            await self._connection(receiver).change([*release, *claim])
+
+        def is_released(reports: Reports) -> bool:
+            return not any(number in one.lines and one.lines[number].slots for one in reports.values())
+
+        if not await self._await(self._running, is_released):
+            return Unknown(f"some members still list it as the owner of {slots_text(slots)}")
+        return _partial(f"{slot_count(slots)} slots assigned to {', '.join(receivers)}, without their keys")
+
+    async def _forget(self, name: str) -> Outcome:
+        """Send FORGET to all members at once. Each bans the node for only 60 s, so all have to get it in that time."""
+        command = ("CLUSTER", "FORGET", self._table.by_name[name].id)
+
+        async def problem_on(member: str) -> str:
+            try:
+                await self._insist(member, command, "Can't forget my master", tolerated="Unknown node")
+            except (UnreachableError, Refused) as error:
+                return str(error)
+            return ""
+
+        problems = await asyncio.gather(*(problem_on(member) for member in self._running if member != name))
+        if any(problems):
+            return Unknown(f"{next(filter(None, problems))}. A later run forgets the member again if any node lists it")
+        return Done()
+
+    async def _insist(self, name: str, command: Command, *temporary: str, tolerated: str = "") -> None:
+        """Run a command, and repeat it while the node loads its data or answers with a ``temporary`` error."""
+        now = asyncio.get_running_loop().time
+        deadline = now() + GOSSIP
+        while True:
+            try:
+                return await self._connection(name).change([command])
+            except Refused as error:
+                if tolerated and tolerated in str(error):
+                    return None
+                if now() > deadline or not (error.code == "LOADING" or any(text in str(error) for text in temporary)):
+                    raise
+            await asyncio.sleep(0.25)
+
+    async def _meet_command(self, name: str) -> Command:
+        """Return the MEET for a member. A stale address could belong to another cluster, so it must be confirmed."""
+        report, connection = self._reports[name], self._connection(name)
+        for other in self._running:
+            line = self._reports[other].lines.get(report.id)
+            if other != name and line and line.is_reached and not line.awaits_pong:
+                return ("CLUSTER", "MEET", line.ip, line.port, line.bus_port)
+        own = report.own
+        # The node's own line has either an announced address or one that it had before a restart.
+        if own.ip and (own.ip, own.port) != (connection.peer_ip, connection.port):
+            with contextlib.suppress(UnreachableError):
+                announced = Node(self._places[name].name, own.ip, port=own.port)
+                if (await self._nodes.read(announced)).id == report.id:
+                    return ("CLUSTER", "MEET", own.ip, own.port, own.bus_port)
+        bus_port = own.bus_port if own.port == connection.port else connection.port + BUS_OFFSET
+        return ("CLUSTER", "MEET", connection.peer_ip, connection.port, bus_port)
+
+    async def _await_links(self, names: Sequence[str]) -> Outcome:
+        if await self._await(names, lambda reports: not unreached_pairs({one.id: one for one in reports.values()})):
+            return Done()
+        return Unknown(
+            f"the nodes have not all reached each other after {GOSSIP:g} s. Check that they can connect to each "
+            "other's cluster bus port, at the addresses that CLUSTER NODES shows"
+        )
+
+    async def _await(self, names: Sequence[str], holds: Callable[[Reports], bool], seconds: float = GOSSIP) -> bool:
+        """Read some nodes until all respond and the condition holds. Return False if the time is over."""
+
+        async def is_so() -> bool:
+            reports = await asyncio.gather(*map(self._reread, names))
+            return all(reports) and holds({name: report for name, report in zip(names, reports) if report})
+
+        return await poll_until(is_so, seconds)
+
+    async def _reread(self, name: str) -> Optional[NodeReport]:
+        try:
+            report = await self._nodes.read(self._places[name])
+        except UnreachableError:
+            return None
+        return report if report.id == self._reports[name].id else None
+
+
+async def await_job(jobs: list[AtomicMigration]) -> Outcome:
+    """Wait for the running atomic migration for one part of a step. It stays in ``jobs`` until it has ended."""
+    job = jobs.pop()
+    if await job.wait(_PART):
+        return _partial(f"{job} moved")
+    jobs.append(job)
+    return _partial(f"{job} are being copied")
+
+
+def _partial(progress: str) -> Pending:
+    return Pending("it is not finished, and the next run resumes it", progress, is_partial=True)
+
+
+def _bounds(slots: int) -> Iterable[int]:
+    return [bound for pair in slot_ranges(slots) for bound in pair]

@@ -1,0 +1,250 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One plain redis-py connection to one node. It never follows a redirect, and never repeats a command."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+import threading
+import traceback
+from functools import lru_cache
+from typing import Any, NamedTuple, Optional, Sequence, Union
+
+from ..._erldist.tls_session import Tls, certificate_hosts, matches_host
+from ..._io.net import DeadlinePassed, await_until, dial, resolve_host, with_shared_deadline
+from ..._io.text import printable
+from ..._model.endpoints import Endpoint
+from ..._model.errors import ClusterError, MissingLibraryError, UnreachableError
+
+CONNECTION, ANSWER = "connection", "answer"
+"""The phases of reading a node."""
+BUS_OFFSET = 10000
+"""The default distance between a node's client port and its cluster bus port."""
+_MAX_ERROR_LENGTH = 300
+_IMPORT_LOCK = threading.Lock()
+
+Command = Sequence[Union[str, bytes, int]]
+
+
+class NotConnected(UnreachableError):
+    """No command was sent."""
+
+    phase = CONNECTION
+
+
+class NoAnswer(UnreachableError):
+    """A command may have been run."""
+
+    phase = ANSWER
+
+
+class Refused(ClusterError):
+    """A node answered a command with an error. ``code`` is the first word of the error, such as NOPERM."""
+
+    def __init__(self, message: str, code: str = "") -> None:
+        super().__init__(message)
+        self.code = code
+
+
+class Access(NamedTuple):
+    """How to connect to any node of a cluster. ``timeout`` is in seconds."""
+
+    timeout: float
+    tls: Optional[Tls] = None
+    username: Optional[str] = None
+    password: Optional[str] = None
+
+    @property
+    def credentials(self) -> tuple[str, ...]:
+        """The user and the password, or nothing if the nodes need no login."""
+        return (self.username or "default", self.password or "") if self.username or self.password else ()
+
+
+class _ErrorReply(NamedTuple):
+    text: str
+
+
+@lru_cache(maxsize=1)
+def client_class() -> Any:
+    """Return redis-py's connection class, adapted to use a given stream and to return error replies unchanged.
+
+    :raises MissingLibraryError: redis-py is not installed.
+    """
+    try:
+        with _IMPORT_LOCK:  # the package has circular imports, so a second thread could see a partly imported module
+            from redis._parsers import _AsyncRESP2Parser
+            from redis.asyncio import Connection
+    except ImportError:
+        raise MissingLibraryError("redis>=5", traceback.format_exc()) from None
+
+    class Parser(_AsyncRESP2Parser):
+        @classmethod
+        def parse_error(cls, response: str) -> Any:
+            return _ErrorReply(response)
+
+    class Client(Connection):
+        def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            super().__init__(parser_class=Parser, protocol=2, socket_timeout=None)
+            self._reader, self._writer = reader, writer
+            self._parser.on_connect(self)
+
+        async def _connect(self) -> None:
+            raise ConnectionResetError
+
+        def abort(self) -> None:
+            if self._writer:
+                self._writer.transport.abort()
+            self._reader = self._writer = None
+
+    return Client
+
+
+class NodeConnection:
+    """The connection to one node. ``peer_ip`` is the address that it was last opened to.
+
+    :param names: the hosts, besides ``host``, for which the node's certificate may have been issued.
+    """
+
+    def __init__(self, host: str, port: int, access: Access, names: Sequence[str] = ()) -> None:
+        self.host = host
+        self.port = port
+        self.peer_ip = ""
+        self._access = access
+        self._names = names
+        self._client: Any = None
+        self._has_answered = False
+        self._in_use = asyncio.Lock()
+
+    def __str__(self) -> str:
+        return Endpoint(self.host, self.port).authority
+
+    @property
+    def is_open(self) -> bool:
+        return self._client is not None
+
+    async def open(self) -> None:
+        """Connect and log in.
+
+        :raises UnreachableError: the node cannot be reached.
+        :raises Refused: the node rejects the login.
+        """
+        self.close()
+        deadline = asyncio.get_running_loop().time() + self._access.timeout
+        failure = NotConnected(f"{self} has no address")
+        for address, until in with_shared_deadline(await resolve_host(self.host, deadline, NotConnected), deadline):
+            try:
+                sock = await dial(address, self.port, until)
+            except (OSError, DeadlinePassed) as error:
+                failure = NotConnected(f"{self}: {getattr(error, 'strerror', None) or 'the connection timed out'}")
+                failure.refused = isinstance(error, ConnectionRefusedError)
+                continue
+            self._client, self.peer_ip, self._has_answered = await self._start(sock, deadline), address.ip, False
+            if self._access.credentials:
+                await self.call("AUTH", *self._access.credentials)
+            return
+        raise failure
+
+    async def call(self, *command: Union[str, bytes, int]) -> Any:
+        """Run one command and return its reply. See :meth:`pipeline`."""
+        return (await self.pipeline([command]))[0]
+
+    async def change(self, commands: Sequence[Command], timeout: Optional[float] = None) -> None:
+        """Run commands that reply with a status, and check each status. See :meth:`pipeline`."""
+        for reply in await self.pipeline(commands, timeout):
+            if not (isinstance(reply, bytes) and reply.startswith((b"OK", b"NOKEY", b"BUMPED", b"STILL"))):
+                self.close()
+                raise NoAnswer(f"{self} sent a reply that is not from Redis")
+
+    async def pipeline(self, commands: Sequence[Command], timeout: Optional[float] = None) -> list[Any]:
+        """Send commands at once, and return their replies.
+
+        :raises UnreachableError: the connection is closed, or has just failed.
+        :raises Refused: a command failed. The commands after it were still run.
+        """
+        seconds = timeout or self._access.timeout
+        async with self._in_use:
+            if not self._client:
+                raise NotConnected(f"the connection to {self} was lost")
+            try:
+                replies: list[Any] = await await_until(
+                    asyncio.get_running_loop().time() + seconds, _exchange(self._client, commands)
+                )
+            except BaseException as error:
+                self.close()
+                if not isinstance(error, Exception):
+                    raise
+                raise self._no_answer(error, seconds) from None
+        self._has_answered = True
+        for command, reply in zip(commands, replies):
+            if isinstance(reply, _ErrorReply):
+                raise self._refusal(command, reply.text)
+        return replies
+
+    def close(self) -> None:
+        client, self._client = self._client, None
+        if client:
+            client.abort()
+
+    async def _start(self, sock: Any, deadline: float) -> Any:
+        """Start TLS if it is configured, and return the client for the socket."""
+        tls = self._access.tls
+        options: dict[str, Any] = {"ssl": tls.context, "server_hostname": self.host} if tls else {}
+        try:
+            reader, writer = await await_until(deadline, asyncio.open_connection(sock=sock, **options))
+        except ssl.SSLCertVerificationError as error:
+            problem = f"its certificate is not accepted: {error.verify_message}. Check driver_config.tls.ca_cert"
+            raise NotConnected(f"{self}: {problem}") from None
+        except (OSError, ValueError, DeadlinePassed) as error:
+            sock.close()
+            what = "timed out" if isinstance(error, DeadlinePassed) else "failed"
+            advice = "If this is not the node's tls-port, correct the port or remove driver_config.tls"
+            raise NotConnected(f"the TLS handshake with {self} {what}. {advice}{self._bus_advice}") from None
+        client = client_class()(reader, writer)
+        if tls and tls.check_hostname:
+            valid_for, hosts = certificate_hosts(writer.get_extra_info("peercert") or {}), (self.host, *self._names)
+            if not any(matches_host(valid_for, host) for host in hosts):
+                client.abort()
+                problem = f"it is valid for {', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)}"
+                raise NotConnected(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
+        return client
+
+    @property
+    def _bus_advice(self) -> str:
+        if self.port <= BUS_OFFSET:
+            return ""
+        return f". If {self.port} is the cluster bus port, use the client port, usually {self.port - BUS_OFFSET}"
+
+    def _no_answer(self, error: Exception, seconds: float) -> NoAnswer:
+        if isinstance(error, DeadlinePassed):
+            return NoAnswer(f"{self} did not respond within {seconds:g} s", silent=True)
+        if not isinstance(error, OSError) and type(error).__name__ != "ConnectionError":
+            return NoAnswer(f"{self} sent a reply that is not from Redis")
+        if self._has_answered:
+            return NoAnswer(f"{self} closed the connection")
+        advice = "requires a client certificate, set driver_config.tls.client_cert"
+        advice = advice if self._access.tls else "serves TLS, set driver_config.tls"
+        return NoAnswer(f"{self} closed the connection without a reply{self._bus_advice}. If it {advice}")
+
+    def _refusal(self, command: Command, error: str) -> Refused:
+        code = error.partition(" ")[0]
+        name = " ".join(map(str, command[: 2 if command[0] in ("CLUSTER", "CLIENT") else 1]))
+        if code == "NOAUTH":
+            return Refused(f"{self} requires a password: set driver_config.password", code)
+        if code == "WRONGPASS":
+            return Refused(f"{self} rejected the login: check driver_config.username and driver_config.password", code)
+        # An error may quote the arguments of its command, and may cut a password short.
+        error = error.partition(", with args beginning with")[0]
+        if self._access.password:
+            error = error.replace(self._access.password, "********")
+        advice = (
+            ". docs/docsite/rst/redis_cluster.rst lists the permissions that are needed" if "NOPERM" in error else ""
+        )
+        return Refused(f"{self} refused {name}: {printable(error[:_MAX_ERROR_LENGTH]).rstrip('.')}{advice}", code)
+
+
+async def _exchange(client: Any, commands: Sequence[Command]) -> list[Any]:
+    if commands:
+        await client.send_packed_command(client.pack_commands(commands), check_health=False)
+    return [await client.read_response(disconnect_on_error=False) for _command in commands]

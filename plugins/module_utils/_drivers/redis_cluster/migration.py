@@ -1,0 +1,152 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Moves slots and their keys from one primary to another, while clients go on using them.
+
+Keys travel directly between the two nodes. The controller holds only the names of one batch of keys.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Iterator, Mapping, NamedTuple, Optional, Sequence
+
+from ..._model.shards import highest_slots, slot_count, slot_list, slot_ranges, slots_text
+from .connection import Access, Command, NoAnswer, NodeConnection, Refused
+from .replies import Job, own_line, parse_jobs, parse_keys, parse_nodes
+from .table_builder import BATCH
+
+_KEYS_PER_CALL = 100
+"""The most keys in one MIGRATE. The source serves no client during a call."""
+_KEYS_PER_PIPELINE = 20
+"""Calls are sent together until they have this many keys, which saves round trips for slots with few keys."""
+_MIGRATE_TIMEOUT = 60
+"""Seconds for which MIGRATE waits for the target, as in redis-cli. A large key takes long to restore."""
+_JOB_POLL = 0.05
+
+
+class End(NamedTuple):
+    """The source or the target of a migration."""
+
+    id: str
+    connection: NodeConnection
+
+
+class KeyMigration:
+    """Migrates slots key by key, which every release supports."""
+
+    def __init__(self, source: End, target: End, access: Access) -> None:
+        self._source = source
+        self._target = target
+        self._access = access
+
+    async def move(self, slots: int, seconds: float) -> int:
+        """Move batches of slots, highest first, for about ``seconds``. Return the number of slots moved."""
+        now = asyncio.get_running_loop().time
+        deadline, moved = now() + seconds, 0
+        while slots and now() < deadline:
+            # A batch of one slot would look like an operator's if the run were killed.
+            batch = highest_slots(slots, BATCH - (slot_count(slots) == BATCH + 1))
+            await self.move_batch(batch)
+            slots &= ~batch
+            moved += slot_count(batch)
+        return moved
+
+    async def move_batch(self, slots: int, is_resumed: bool = False) -> None:
+        """Open, empty and hand over some slots. With ``is_resumed``, each may be at any point of that sequence."""
+        source, target = self._source.connection, self._target.connection
+        source_view, target_view = await asyncio.gather(
+            source.call("CLUSTER", "NODES"), target.call("CLUSTER", "NODES")
+        )
+        lines = {line.id: line for line in parse_nodes(source_view)}
+        giver, taker, address = own_line(source_view), own_line(target_view), lines.get(self._target.id)
+        is_open = any((giver.migrating, giver.importing, taker.migrating, taker.importing))
+        owned = giver.slots | (taker.slots if is_resumed else 0)
+        is_same = (giver.id, taker.id) == (self._source.id, self._target.id) and not (giver.primary or taker.primary)
+        if not address or not is_same or slots & ~owned or (is_open and not is_resumed):
+            raise Refused(f"a failover or another tool has changed {source} or {target} during the migration")
+        remaining = slot_list(slots & ~taker.slots)[::-1]
+        await target.change([("CLUSTER", "SETSLOT", slot, "IMPORTING", giver.id) for slot in remaining], self._patient)
+        await source.change([("CLUSTER", "SETSLOT", slot, "MIGRATING", taker.id) for slot in remaining], self._patient)
+        await self._move_keys(remaining, address.ip, address.port)
+        # The target goes first. Otherwise each node would redirect clients to the other.
+        closing = [("CLUSTER", "SETSLOT", slot, "NODE", taker.id) for slot in slot_list(slots)[::-1]]
+        await target.change(closing, self._patient)
+        try:
+            await source.change(closing, self._patient)
+        except Refused:
+            # A primary turns into a replica when it hears that it has lost its last slot.
+            if not own_line(await source.call("CLUSTER", "NODES")).primary:
+                raise
+
+    @property
+    def _patient(self) -> float:
+        """The timeout of a pipeline of SETSLOT. Valkey waits for the replicas in each call."""
+        return 4 * self._access.timeout
+
+    async def _move_keys(self, slots: Sequence[int], ip: str, port: int) -> None:
+        """Move keys until the source reports each slot as empty. New keys of an open slot go to the target."""
+        source = self._source.connection
+        login = ("AUTH2", *self._access.credentials) if self._access.credentials else ()
+        # REPLACE: a key that is on both nodes after a failed call is current on the source, which still serves it.
+        migrate: Command = ("MIGRATE", ip, port, "", 0, _MIGRATE_TIMEOUT * 1000, "REPLACE", *login, "KEYS")
+        while slots:
+            replies = await source.pipeline([("CLUSTER", "GETKEYSINSLOT", slot, _KEYS_PER_CALL) for slot in slots])
+            keys = {slot: found for slot, found in zip(slots, map(parse_keys, replies)) if found}
+            for calls in _pipelines(migrate, keys):
+                await source.change(calls, _MIGRATE_TIMEOUT + self._access.timeout)
+            slots = list(keys)
+
+
+def _pipelines(migrate: Command, keys: Mapping[int, Sequence[bytes]]) -> Iterator[list[Command]]:
+    calls: list[Command] = []
+    count = 0
+    for names in keys.values():
+        if calls and count + len(names) > _KEYS_PER_PIPELINE:
+            yield calls
+            calls, count = [], 0
+        calls.append((*migrate, *names))
+        count += len(names)
+    if calls:
+        yield calls
+
+
+class AtomicMigration:
+    """One CLUSTER MIGRATESLOTS of Valkey 9. The source keeps all keys unless it succeeds, even if the run ends."""
+
+    def __init__(self, source: End, target: End, slots: int, route: str) -> None:
+        self._route = route
+        self._source = source.connection
+        self._target = target
+        self._slots = slots
+        self._earlier: Optional[frozenset[str]] = None
+
+    def __str__(self) -> str:
+        return f"{slot_count(self._slots)} slots {self._route}"
+
+    async def wait(self, seconds: float) -> bool:
+        """Start the migration unless it has been started, and wait. Return False if it is still running."""
+        if self._earlier is None:
+            self._earlier = frozenset(job.name for job in await self._jobs())
+            bounds = [bound for pair in slot_ranges(self._slots) for bound in pair]
+            await self._source.change([("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", *bounds, "NODE", self._target.id)])
+        now = asyncio.get_running_loop().time
+        deadline = now() + seconds
+        while True:
+            jobs = [job for job in await self._jobs() if job.name not in self._earlier]
+            # The list may be gone once the source has lost its last slot and has become a replica.
+            if not any(job.is_active for job in jobs):
+                break
+            if now() > deadline:
+                return False
+            await asyncio.sleep(_JOB_POLL)
+        if not own_line(await self._source.call("CLUSTER", "NODES")).slots & self._slots:
+            return True
+        if not jobs:
+            raise NoAnswer(f"{self._source} does not list the migration of {slots_text(self._slots)}")
+        raise Refused(
+            f"{self._source} keeps {slots_text(self._slots)}, because the migration failed: {jobs[0].message}"
+        )
+
+    async def _jobs(self) -> tuple[Job, ...]:
+        return parse_jobs(await self._source.call("CLUSTER", "GETSLOTMIGRATIONS"))

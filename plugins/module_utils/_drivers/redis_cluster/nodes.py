@@ -1,0 +1,175 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The connections to the nodes of one cluster: reading a node, and the lock against other controllers."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import random
+import re
+import secrets
+from typing import Any, Iterable, Mapping, NamedTuple, Optional, Sequence
+
+from ..._model.addresses import canonical, normalize_host
+from ..._model.endpoints import try_parse_endpoint
+from ..._model.errors import OptionError, UnreachableError
+from ..._model.nodes import Node
+from ..common.member_lists import host_of
+from ..common.tls_config import load_tls
+from .connection import Access, NoAnswer, NodeConnection, Refused, client_class
+from .replies import NodeReport, jobs_command, node_report, parse_info, why_unsupported
+
+DEFAULT_PORT = 6379
+_LOCK_PREFIX = "selfheal-cluster-"
+_LOCK_HOLDER = re.compile(rf" addr=(\S+) .* name=({_LOCK_PREFIX}[0-9a-f]+) ")
+_LOCK_WAIT = 2.0
+_INFO = ("INFO", "server", "replication", "keyspace")
+_CLUSTER_VIEW = (("CLUSTER", "NODES"), ("CLUSTER", "INFO"))
+
+
+class Place(NamedTuple):
+    """Where a node is queried. ``names``: other hosts for which its certificate may have been issued."""
+
+    host: str
+    port: int
+    names: tuple[str, ...] = ()
+
+
+def port_of(node: Node, config: Mapping[str, Any]) -> int:
+    """Return a node's client port: its own if the source is sure of it, else the option, else the default."""
+    return int(node.known_port or config["port"] or DEFAULT_PORT)
+
+
+def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
+    """Check the nodes of a static list against ``driver_config``, and return warnings.
+
+    :raises OptionError: a node is a URL, or two entries lead to the same server.
+    """
+    seen: dict[tuple[str, int], Node] = {}
+    for index, node in enumerate(nodes):
+        option = f"config.nodes[{index}]"
+        if node.scheme:
+            raise OptionError(option, "is an HTTP URL: write host:port, and set driver_config.tls for TLS")
+        if node.peer_port or node.peer_address:
+            raise OptionError(option, "has peer_port or peer_address. Remove it: the driver reads both from the node")
+        first = seen.setdefault((normalize_host(host_of(node)), port_of(node, config)), node)
+        if first is not node:
+            raise OptionError(option, f"{node.name!r} has the address and port of {first.name!r}: list each node once")
+    if config["port"] and nodes and all(node.known_port not in (None, config["port"]) for node in nodes):
+        return [f"driver_config.port ({config['port']}) has no effect, because every node has a port of its own"]
+    return []
+
+
+class RedisNodes:
+    """One connection to each node, kept open between observations.
+
+    :raises MissingLibraryError: redis-py is not installed.
+    """
+
+    def __init__(self, config: Mapping[str, Any]) -> None:
+        client_class()
+        # A YAML block and ansible-vault both end a value with a newline.
+        password = config["password"] and config["password"].rstrip("\r\n")
+        self.access = Access(config["timeout"], load_tls(config), config["username"], password)
+        self._config = config
+        self._connections: dict[Place, NodeConnection] = {}
+        self._lock_name = _LOCK_PREFIX + secrets.token_hex(8)
+        self._locked: set[NodeConnection] = set()
+
+    def place_of(self, node: Node) -> Place:
+        named = try_parse_endpoint(node.name) if self.access.tls else None
+        names = (named.host,) if named and named.host != host_of(node) and not canonical(named.host) else ()
+        return Place(host_of(node), port_of(node, self._config), names)
+
+    def connection(self, node: Node) -> NodeConnection:
+        place = self.place_of(node)
+        if place not in self._connections:
+            self._connections[place] = NodeConnection(place.host, place.port, self.access, place.names)
+        return self._connections[place]
+
+    async def read(self, node: Node) -> NodeReport:
+        """Read a node's own view. Only this method opens connections, so a change reaches the process that was read.
+
+        :raises UnreachableError: the node gave no valid reply, or is not a cluster node.
+        """
+        connection = self.connection(node)
+        try:
+            if connection.is_open:
+                try:
+                    return await _read(connection)
+                except NoAnswer as error:  # the node may have restarted, or closed an idle connection
+                    if error.silent:
+                        raise
+            await connection.open()
+            return await _read(connection)
+        except Refused as error:
+            connection.close()
+            raise NoAnswer(f"{connection} is loading its data" if error.code == "LOADING" else str(error)) from None
+        except ValueError as error:
+            connection.close()
+            raise NoAnswer(f"the reply from {connection} is not from Redis: {error}") from None
+
+    async def lock(self, nodes: Iterable[Node]) -> Optional[str]:
+        """Lock the cluster against controllers that do not share the state directory.
+
+        A controller names its connections to the primaries, and then looks for another such name. The lock ends with
+        the connections, so a killed run leaves none behind.
+
+        :returns: None if the lock is held, or else the address of the controller that holds it.
+        """
+        now = asyncio.get_running_loop().time
+        deadline, connections = now() + _LOCK_WAIT, [self.connection(node) for node in nodes]
+        while True:
+            self._locked.update(connections)
+            holder = next(filter(None, await asyncio.gather(*map(self._other_holder, connections))), None)
+            if not holder:
+                return None
+            await self.unlock()
+            if now() > deadline:
+                return holder
+            await asyncio.sleep(random.uniform(0.05, 0.5))  # noqa: S311 - two controllers must not retry in step
+
+    async def unlock(self) -> None:
+        async def release(connection: NodeConnection) -> None:
+            try:
+                await connection.call("CLIENT", "SETNAME", "")
+            except (UnreachableError, Refused):
+                connection.close()
+
+        locked, self._locked = self._locked, set()
+        await asyncio.gather(*map(release, locked))
+
+    def keep_only(self, nodes: Iterable[Node]) -> None:
+        """Close the connections to all other nodes, so that a long loop does not collect them."""
+        for place in self._connections.keys() - set(map(self.place_of, nodes)):
+            self._connections.pop(place).close()
+
+    async def _other_holder(self, connection: NodeConnection) -> Optional[str]:
+        # A node that has failed is skipped. The observation that follows decides what that means.
+        with contextlib.suppress(UnreachableError):
+            commands = [("CLIENT", "SETNAME", self._lock_name), ("CLIENT", "LIST", "TYPE", "normal")]
+            _named, clients = await connection.pipeline(commands)
+            holders = _LOCK_HOLDER.findall(clients.decode("utf-8", "replace")) if isinstance(clients, bytes) else []
+            if not any(name == self._lock_name for _address, name in holders):
+                raise Refused(f"{connection} does not list the controller's connection in CLIENT LIST")
+            return next((address for address, name in holders if name != self._lock_name), None)
+        return None
+
+
+async def _read(connection: NodeConnection) -> NodeReport:
+    try:
+        text, nodes, state = await connection.pipeline([_INFO, *_CLUSTER_VIEW])
+    except Refused:
+        # INFO tells a Sentinel, a standalone server and an old release apart.
+        problem = why_unsupported(parse_info(await connection.call("INFO", "server")))
+        if not problem:
+            raise
+        raise Refused(f"{connection} {problem}") from None
+    info = parse_info(text)
+    problem = why_unsupported(info)
+    if problem:
+        raise Refused(f"{connection} {problem}")
+    command = jobs_command(info) if info.get("role") == "master" else None
+    return node_report(info, nodes, state, await connection.call(*command) if command else [], connection.peer_ip)

@@ -1,0 +1,231 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parses the replies of one Redis or Valkey node. No I/O. Every function raises ValueError for a malformed reply."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from functools import cached_property, lru_cache
+from typing import Any, Mapping, NamedTuple, Optional
+
+from ..._model.endpoints import Endpoint
+from ..._model.member_table import Details
+from ..._model.shards import SLOT_COUNT, slot_count, slot_set
+from ..common.member_lists import Member, MemberReport
+
+_LINE = re.compile(
+    r"([0-9a-f]{40}) ([0-9A-Fa-f:.]*):([0-9]{1,5})@([0-9]{1,5})(?:,([A-Za-z0-9_.-]*)\S*)? (\S+) ([0-9a-f]{40}|-) "
+    r"([0-9]+) [0-9]+ ([0-9]+) (connected|disconnected)(?: (.*))?"
+)
+_SLOTS = re.compile(r"([0-9]{1,5})(?:-([0-9]{1,5}))?|\[([0-9]{1,5})-([<>])-([0-9a-f]{40})\]")
+_ENDED = ("success", "failed", "cancelled", "canceled", "completed")
+
+OpenSlots = Mapping[int, str]
+"""The id of the node at the other end of each open slot."""
+
+
+class Line(NamedTuple):
+    """What one node knows about another, or about itself: one line of CLUSTER NODES.
+
+    ``primary``: the id of the node that it replicates. ``awaits_pong``: a ping to it has not been answered yet.
+    ``migrating`` and ``importing`` are set only in a node's line about itself.
+    """
+
+    id: str
+    ip: str
+    port: int
+    bus_port: int
+    hostname: str
+    flags: frozenset[str]
+    primary: Optional[str]
+    awaits_pong: bool
+    epoch: int
+    is_connected: bool
+    slots: int
+    migrating: OpenSlots
+    importing: OpenSlots
+
+    @property
+    def is_reached(self) -> bool:
+        """Whether the link works. A node keeps the flag ``fail`` for a while after it has returned."""
+        if "fail" in self.flags and self.awaits_pong:
+            return False
+        return self.is_connected and self.flags.isdisjoint(("fail?", "noaddr"))
+
+    @property
+    def member(self) -> Member:
+        """The entry for a member list. With ``noaddr``, another node has answered at the address."""
+        hosts = () if "noaddr" in self.flags or not self.port else filter(None, (self.ip, self.hostname))
+        clients = tuple(Endpoint(host, self.port).authority for host in hosts)
+        return Member(self.id, clients[-1] if clients else "", clients=clients, voter=bool(self.slots))
+
+
+class Job(NamedTuple):
+    """An atomic slot migration, as Valkey 9 and Redis 8.4 list it."""
+
+    name: str
+    state: str
+    message: str
+
+    @property
+    def is_active(self) -> bool:
+        return self.state not in _ENDED
+
+
+@dataclass(frozen=True)
+class NodeReport(MemberReport):
+    """What one node reported. ``lines``: by id, without handshakes. ``peer_ip``: where the controller reached it."""
+
+    lines: Mapping[str, Line] = field(default_factory=dict)
+    info: Mapping[str, str] = field(default_factory=dict)
+    is_ok: bool = False
+    keys: int = 0
+    jobs: tuple[Job, ...] = ()
+    peer_ip: str = ""
+
+    @cached_property
+    def ids(self) -> frozenset[str]:
+        return frozenset(self.lines)
+
+    @property
+    def own(self) -> Line:
+        return self.lines[self.id]
+
+    @property
+    def is_synced(self) -> bool:
+        return bool(self.own.primary) and self.info.get("master_link_status") == "up"
+
+    @property
+    def offset(self) -> int:
+        """The position in the replication stream, in bytes."""
+        return int(self.info.get("master_repl_offset", 0))
+
+    @property
+    def has_other_databases(self) -> bool:
+        return any(key != "db0" for key in self.info if re.fullmatch("db[0-9]+", key))
+
+
+def parse_nodes(reply: Any) -> list[Line]:
+    """Parse CLUSTER NODES."""
+    lines = []
+    for text in _text(reply).splitlines():
+        found = _LINE.fullmatch(text)
+        if not found:
+            raise ValueError("CLUSTER NODES has a malformed line")
+        number, ip, port, bus_port, hostname, flags, primary, ping, epoch, link, slots = found.groups("")
+        address = ip, int(port), int(bus_port), hostname
+        state = _flags(flags), None if primary == "-" else primary, ping != "0", int(epoch), link == "connected"
+        lines.append(Line._make((number, *address, *state, *_parse_slots(slots))))
+    if sum("myself" in line.flags for line in lines) != 1:
+        raise ValueError("CLUSTER NODES does not have exactly one line for the node itself")
+    return lines
+
+
+def own_line(reply: Any) -> Line:
+    """Return a node's line about itself in CLUSTER NODES."""
+    return next(line for line in parse_nodes(reply) if "myself" in line.flags)
+
+
+def parse_info(reply: Any) -> dict[str, str]:
+    """Parse INFO or CLUSTER INFO."""
+    return {key: value for key, colon, value in (line.partition(":") for line in _text(reply).splitlines()) if colon}
+
+
+def parse_jobs(reply: Any) -> tuple[Job, ...]:
+    """Parse CLUSTER GETSLOTMIGRATIONS or CLUSTER MIGRATION STATUS ALL."""
+    if not isinstance(reply, list) or not all(isinstance(job, list) for job in reply):
+        raise ValueError("the list of slot migrations is malformed")
+    jobs = [{_text(key): value for key, value in zip(job[::2], job[1::2])} for job in reply]
+    return tuple(
+        Job(_text(job.get("name", job.get("id"))), _text(job.get("state")), _text(job.get("message", b"")))
+        for job in jobs
+    )
+
+
+def parse_keys(reply: Any) -> list[bytes]:
+    """Parse CLUSTER GETKEYSINSLOT."""
+    if not isinstance(reply, list) or not all(isinstance(key, bytes) for key in reply):
+        raise ValueError("the list of keys is malformed")
+    return reply
+
+
+def has_migrateslots(info: Mapping[str, str]) -> bool:
+    return _version(info.get("valkey_version", "0")) >= (9,)
+
+
+def jobs_command(info: Mapping[str, str]) -> Optional[tuple[str, ...]]:
+    """Return the command that lists atomic slot migrations, if the server has them."""
+    if has_migrateslots(info):
+        return ("CLUSTER", "GETSLOTMIGRATIONS")
+    return ("CLUSTER", "MIGRATION", "STATUS", "ALL") if _version(info["redis_version"]) >= (8, 4) else None
+
+
+def why_unsupported(info: Mapping[str, str]) -> str:
+    """Return why this server cannot be in a cluster that the driver manages, or an empty string."""
+    mode = info.get("redis_mode") or info.get("server_mode")
+    if not mode or "redis_version" not in info:
+        raise ValueError("INFO has no version or no mode")
+    if mode == "sentinel":
+        return "is a Sentinel. This driver manages only Redis Cluster: list servers that have cluster-enabled yes"
+    if mode != "cluster":
+        return "does not run in cluster mode: start it with cluster-enabled yes"
+    return "" if _version(info["redis_version"]) >= (7,) else "is older than Redis 7.0: upgrade it"
+
+
+def node_report(info: Mapping[str, str], nodes: Any, cluster_info: Any, jobs: Any, peer_ip: str) -> NodeReport:
+    """Build a node's report from its replies."""
+    listed = parse_nodes(nodes)
+    own = next(line for line in listed if "myself" in line.flags)
+    state = parse_info(cluster_info)
+    if "cluster_state" not in state or not info.get("master_repl_offset", "").isdigit():
+        raise ValueError("INFO or CLUSTER INFO is incomplete")
+    keys = sum(int(value.partition(",")[0][len("keys=") :]) for key, value in info.items() if key[:2] == "db")
+    version = f"Valkey {info['valkey_version']}" if "valkey_version" in info else f"Redis {info['redis_version']}"
+    return NodeReport(
+        own.id,
+        (own.member,),
+        blank=len(listed) == 1 and not (own.slots or keys or own.importing),
+        details=Details(version=version, holds={"slots": slot_count(own.slots), "keys": keys}),
+        lines={line.id: line for line in listed if "handshake" not in line.flags or line is own},
+        info=info,
+        is_ok=state["cluster_state"] == "ok",
+        keys=keys,
+        jobs=parse_jobs(jobs),
+        peer_ip=peer_ip,
+    )
+
+
+def _text(reply: Any) -> str:
+    if not isinstance(reply, bytes):
+        raise ValueError("a reply is not text")
+    return reply.decode("utf-8", "replace")
+
+
+def _version(text: str) -> tuple[int, ...]:
+    return tuple(map(int, re.findall("[0-9]{1,9}", text)[:2]))
+
+
+@lru_cache(maxsize=64)
+def _flags(text: str) -> frozenset[str]:
+    return frozenset(text.split(","))
+
+
+@lru_cache(maxsize=1024)
+def _parse_slots(text: str) -> tuple[int, OpenSlots, OpenSlots]:
+    """Parse the end of a line. All nodes report the same text for a primary, hence the cache."""
+    ranges = []
+    open_slots: dict[str, dict[int, str]] = {">": {}, "<": {}}
+    for word in text.split():
+        found = _SLOTS.fullmatch(word)
+        if not found:
+            raise ValueError("CLUSTER NODES has a malformed slot")
+        first, last = int(found[1] or found[3]), int(found[2] or found[1] or found[3])
+        if not first <= last < SLOT_COUNT:
+            raise ValueError("CLUSTER NODES has a slot out of range")
+        if found[4]:
+            open_slots[found[4]][first] = found[5]
+        else:
+            ranges.append((first, last))
+    return slot_set(ranges), open_slots[">"], open_slots["<"]

@@ -1,0 +1,101 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Computes where slots and replicas go. The rules use it to plan, and the driver to carry out the plan."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import AbstractSet, Iterable, Mapping, NamedTuple, Optional, Sequence
+
+from ..._model.shards import SLOT_COUNT, ShardMap, ShardMember, highest_slots, slot_count
+
+_IMBALANCE = 0.02
+"""The fraction of its share that a primary may lack before it is given slots. redis-cli has the same threshold."""
+
+
+class Move(NamedTuple):
+    """The slots to migrate next. They are always the highest slots of the source."""
+
+    source: str
+    target: str
+    slots: int
+
+
+def first_primaries(members: Mapping[str, ShardMember], replicas: int) -> list[str]:
+    """Choose the primaries of a new cluster, on as many hosts as possible. Members that already own slots are kept."""
+    chosen = [name for name in sorted(members) if members[name].slots]
+    free = [name for name in sorted(members) if name not in chosen and not members[name].primary]
+    while free and len(chosen) < max(1, len(members) // (replicas + 1)):
+        used = Counter(members[name].host for name in chosen)
+        chosen.append(free.pop(min(range(len(free)), key=lambda index: used[members[free[index]].host])))
+    return chosen
+
+
+def divide(slots: int, receivers: Sequence[str]) -> dict[str, int]:
+    """Divide slots evenly. The first receiver gets the lowest."""
+    shares = {}
+    for left in range(len(receivers), 0, -1):
+        shares[receivers[left - 1]] = highest_slots(slots, slot_count(slots) // left)
+        slots &= ~shares[receivers[left - 1]]
+    return {name: share for name, share in shares.items() if share}
+
+
+def pair_replicas(
+    members: Mapping[str, ShardMember], replicas: Mapping[str, Sequence[str]], free: Sequence[str], limit: float
+) -> dict[str, str]:
+    """Give each free node the primary with the fewest replicas, on another host where possible.
+
+    :param replicas: the replicas that count, for each primary that may get more.
+    :param limit: the number of replicas at which a primary gets no more.
+    :returns: the primary of each node that got one.
+    """
+    shards = {primary: [primary, *names] for primary, names in sorted(replicas.items())}
+    left, pairs = list(free), {}
+    while left and shards:
+        fewest = min(map(len, shards.values()))
+        if fewest > limit:
+            break
+        needy = [primary for primary, names in shards.items() if len(names) == fewest]
+        # Hosts with the most nodes left to place go first, so that the last pair is not forced onto one host.
+        crowd = Counter(members[name].host for name in (*left, *needy))
+        _shared, _crowd, primary, node = min(
+            (
+                sum(members[name].host == members[node].host for name in shards[primary]),
+                -crowd[members[node].host] - crowd[members[primary].host],
+                primary,
+                node,
+            )
+            for primary in needy
+            for node in left
+        )
+        pairs[node] = primary
+        shards[primary].append(node)
+        left.remove(node)
+    return pairs
+
+
+def is_below_share(count: int, primaries: int) -> bool:
+    """Return True if a primary with ``count`` slots should get more when the cluster is rebalanced."""
+    return count < int(SLOT_COUNT // primaries * (1 - _IMBALANCE))
+
+
+def rebalancing_move(shards: ShardMap, target: str, receivers: Iterable[str]) -> Optional[Move]:
+    """Return the next move that brings ``target`` up to its share, or None if it has its share.
+
+    :param receivers: all primaries that are to own slots, including those that have none yet.
+    """
+    primaries = len({*shards.owners, *receivers, target})
+    lacking = SLOT_COUNT // primaries - shards.owners.get(target, 0)
+    source = max(sorted(shards.owners), key=shards.owners.__getitem__)
+    count = min(lacking, shards.owners[source] - SLOT_COUNT // primaries)
+    return Move(source, target, highest_slots(shards.members[source].slots, count)) if count > 0 else None
+
+
+def draining_move(shards: ShardMap, source: str, targets: AbstractSet[str]) -> Move:
+    """Return the next move that empties ``source`` and leaves the targets with slot counts as even as possible."""
+    counts = sorted((shards.owners[name], name) for name in targets)
+    left = shards.owners[source]
+    level = min(-(-(left + sum(count for count, _name in counts[:n])) // n) for n in range(1, len(counts) + 1))
+    count, target = counts[0]
+    return Move(source, target, highest_slots(shards.members[source].slots, level - count))

@@ -1,0 +1,397 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rules of a cluster whose primaries own hash slots, and whose replicas take over when a primary fails.
+
+Repairs come first: members that have lost each other meet again, a replica replaces a primary that lost its disk, and
+an interrupted migration is finished. Then dead members are forgotten, empty nodes join and get a role, and last a
+running member is drained. A member that owns slots is never forgotten.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, Optional, Sequence
+
+from ..._model.member_table import DEAD, RUNS, SILENT, Entry, MemberTable, quorum_of
+from ..._model.nodes import COMPLETE, Discovery
+from ..._model.observation import Observation
+from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action
+from ..._model.reasons import Operation, Reason
+from ..._model.shards import ShardMap, ShardMember, slots_text
+from ..base import Obstacle, last_replica_obstacle, refuse_connect
+from .placement import first_primaries, is_below_share, pair_replicas
+from .voting import VotingRules
+
+_FEWEST_PRIMARIES = 3
+"""With fewer primaries, the others have no majority to elect a replica when one fails."""
+_NO_LIST = Obstacle(Reason.NO_QUORUM, "no member returned a member list")
+
+
+@dataclass(frozen=True)
+class ShardedRules(VotingRules):
+    """The rules of a sharded cluster. The fields are the options of the same names."""
+
+    guarded: ClassVar[bool] = False  # the driver calls step_obstacle itself, under its lock in the cluster
+
+    accept_loss: tuple[str, ...] = ()
+    replicas: Optional[int] = None
+    rebalance: bool = False
+    create: bool = False
+
+    def is_settled(self, asked: str, observation: Observation) -> bool:
+        """A node runs a command at once or never, unless it is frozen with the command in its buffer."""
+        table = observation.member_table
+        return table is not None and not any(
+            asked in (one.id, one.name) and one.state == SILENT for one in table.entries
+        )
+
+    def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
+        for action in actions:
+            if action.kind == KEEP or action.operation:
+                yield action
+            else:
+                verb = action.refused or action.kind
+                yield action._replace(operation=self.operation(verb, action.node, observation.member_table))
+
+    def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
+        if verb == CONNECT:
+            return Operation.MEET
+        has_slots = table and node in table.alive and node in shards_of(table).owners
+        return Operation.DRAIN if has_slots else Operation.FORGET
+
+    def is_outdated(self, action: Action, table: Optional[MemberTable]) -> bool:
+        return False  # a node has several steps in one plan, and step_obstacle checks each
+
+    def step_obstacle(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+        """Return why a planned action, or the rest of it, must not be performed on the cluster as it is now."""
+        table, name, operation = observation.member_table, action.node, action.operation
+        if not table:
+            return _NO_LIST
+        if action.kind == PRUNE:
+            return _change_obstacle(table) or self._obstacle_to_leave(name, table)
+        if action.reason == Reason.REPAIR:
+            is_planned = any((one.node, one.operation) == (name, operation) for one in _repairs(table))
+            return None if is_planned else _changed(name)
+        if operation == Operation.MEET:
+            return _change_obstacle(table) if name in table.joinable else _changed(name)
+        shards = shards_of(table)
+        if operation == Operation.ADD_SLOTS:
+            return _change_obstacle(table) if shards.is_forming and table.alive == shards.desired else _changed(name)
+        obstacle = _change_obstacle(table) or _coverage_obstacle(table)
+        if obstacle:
+            return obstacle
+        primary = str(action.observer) if operation == Operation.REPLICATE else name
+        if not table.alive >= {name, primary} or shards.members[primary].primary:
+            return _changed(name)
+        has_role = name in shards.owners or shards.replicas_of(name)
+        if operation == Operation.REPLICATE and (has_role or not (primary in shards.owners or self.rebalance)):
+            return _changed(name)
+        return None
+
+    # Additions.
+
+    def additions(
+        self, discovery: Discovery, observation: Observation, wanted: frozenset[str], staying: frozenset[str]
+    ) -> Iterator[Action]:
+        table = observation.member_table
+        if not table:
+            return
+        repairs = _repairs(table)
+        yield from repairs
+        for node in sorted(wanted.intersection(table.foreign_nodes)):
+            yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
+        for node in sorted(wanted & table.missing - table.joinable):
+            yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and can join only when it responds")
+        shards, joining = shards_of(table), sorted(wanted & table.joinable)
+        is_new = not shards.owners or (self.create and shards.is_forming)
+        obstacle = (self._creation_obstacle(discovery, table, wanted) if is_new else None) or _change_obstacle(table)
+        if obstacle:
+            waiting = sorted(wanted & table.alive) if is_new else []
+            yield from (refuse_connect(node, *obstacle) for node in (*waiting, *joining))
+            return
+        for node in joining:
+            yield _connect(Operation.MEET, node, _via(table, node), "it is empty and is not a member")
+        members = {**shards.members, **{node: ShardMember(shards.hosts.get(node, "")) for node in joining}}
+        available = wanted & table.alive.union(joining)
+        if is_new:
+            primaries = first_primaries(members, self.replicas or 0)
+            detail = f"the slots are divided among {len(primaries)} primaries"
+            yield _connect(Operation.ADD_SLOTS, primaries[0], _via(table, primaries[0]), detail)
+            free = [name for name in sorted(available) if name not in primaries and not members[name].primary]
+            pairs = pair_replicas(members, {name: shards.replicas_of(name) for name in primaries}, free, math.inf)
+            yield from (_replicate(node, primary) for node, primary in pairs.items())
+        elif not shards.uncovered:
+            yield from self._roles(table, members, available, discovery.status == COMPLETE)
+
+    def _creation_obstacle(
+        self, discovery: Discovery, table: MemberTable, wanted: frozenset[str]
+    ) -> Optional[Obstacle]:
+        """Return why no cluster is formed from empty nodes now."""
+        absent = sorted(discovery.names - wanted.intersection(table.alive | table.joinable))
+        if absent:
+            return Obstacle(
+                Reason.UNSEEN, f"no cluster is formed until {absent[0]} is ready and responds as an empty node"
+            )
+        if not self.create:
+            detail = "no listed node is in a cluster that has slots. To form one, set driver_config.create: true"
+            return Obstacle(Reason.NO_CLUSTER, detail)
+        if discovery.status != COMPLETE:
+            return Obstacle(Reason.PARTIAL, "the source did not list all nodes, and another one may be in the cluster")
+        if not shards_of(table).is_forming or not wanted.issuperset(table.by_name):
+            detail = (
+                "the members have keys but no slots, or know unlisted nodes. Run CLUSTER RESET HARD on each of them"
+            )
+            return Obstacle(Reason.DATA, f"{detail}, which fails on a node that has keys")
+        needed = _FEWEST_PRIMARIES * ((self.replicas or 0) + 1)
+        if len(wanted) < needed:
+            return Obstacle(
+                Reason.MIN_NODES,
+                f"a new cluster needs {_FEWEST_PRIMARIES} primaries, which takes {needed} nodes with "
+                f"driver_config.replicas: {self.replicas or 0}, and the source lists {len(wanted)}. Add nodes",
+            )
+        return None
+
+    def replica_limit(self, shards: ShardMap) -> int:
+        """Return how many replicas each primary should have: the option, or else the most that any primary has."""
+        if self.replicas is not None:
+            return self.replicas
+        return max((len(shards.replicas_of(name)) for name in shards.owners), default=0)
+
+    def _roles(
+        self, table: MemberTable, members: Mapping[str, ShardMember], available: AbstractSet[str], is_complete: bool
+    ) -> Iterator[Action]:
+        """Yield the steps that give replicas to the primaries that lack them, and then slots to new primaries.
+
+        :param members: includes the nodes that join in this plan.
+        :param available: the wanted nodes that run and are members, or join in this plan.
+        """
+        shards = shards_of(table)
+        limit = self.replica_limit(shards)
+        empty = [name for name in sorted(available) if members[name].is_empty_primary]
+        primaries = [name for name in shards.owners if name in available]
+        primaries += [name for name in empty if self.rebalance and shards.replicas_of(name)]
+        # A desired replica counts while it is down, so that a restart does not move other replicas.
+        replicas = {name: [one for one in shards.replicas_of(name) if one in shards.desired] for name in primaries}
+        free = [name for name in empty if not shards.replicas_of(name)]
+        may_move = (
+            self.replicas is not None and is_complete and table.alive >= shards.desired.intersection(table.by_name)
+        )
+        movable = [one for names in replicas.values() for one in sorted(names)[limit:] if may_move and one in available]
+        while True:
+            for candidates in (free, movable):
+                for node, primary in pair_replicas(members, replicas, candidates, limit).items():
+                    yield _replicate(node, primary)
+                    replicas[primary].append(node)
+                    candidates.remove(node)
+            if not (free and self.rebalance):
+                break
+            hosts = [members[name].host for name in replicas]
+            replicas[free.pop(min(range(len(free)), key=lambda index: hosts.count(members[free[index]].host)))] = []
+        total = len({*shards.owners, *replicas})
+        for name in sorted(replicas) if self.rebalance else ():
+            if is_below_share(shards.owners.get(name, 0), total):
+                detail = f"it has {shards.owners.get(name, 0)} slots, which is less than its share"
+                yield _connect(Operation.MIGRATE_SLOTS, name, _via(table, name), detail)
+
+    # Removals.
+
+    def removal_blocker(self, observation: Observation) -> Optional[Obstacle]:
+        table = observation.member_table
+        return _cluster_obstacle(table) if table else _NO_LIST
+
+    def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
+        table = observation.member_table
+        if not table or name not in table.by_name:
+            return None
+        return super().member_obstacle(name, observation) or self._dead_owner_obstacle(table.by_name[name], table)
+
+    def _dead_owner_obstacle(self, entry: Entry, table: MemberTable) -> Optional[Obstacle]:
+        """Return why a dead primary that still owns slots stays. Forgetting it would also stop its failover."""
+        member = shards_of(table).members[entry.name]
+        if entry.state != DEAD or not member.slots:
+            return None
+        if member.heir:
+            return Obstacle(
+                Reason.OWNS_SLOTS,
+                f"it still owns {slots_text(member.slots)}, and stays until its replica {member.heir} has taken over. "
+                "If that does not happen within a minute, run CLUSTER FAILOVER FORCE on the replica",
+            )
+        obstacle = last_replica_obstacle(entry.sole_replicas, self.accept_loss)
+        shards = shards_of(table)
+        for name in shards.replicas_of(entry.name):
+            if obstacle and (name not in table.alive or shards.members[name].has_keys):
+                advice = f"Its replica {name} may have an older copy. To use that, run CLUSTER FAILOVER FORCE on it"
+                return obstacle._replace(detail=f"{obstacle.detail}. {advice}")
+        return obstacle
+
+    def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+        table = observation.member_table
+        if not table or name not in table.by_name:
+            return
+        obstacle = self._obstacle_to_leave(name, table, going) or self._order_obstacle(name, going, table)
+        if obstacle:
+            yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
+        else:
+            yield Action(PRUNE, name, Reason.NOT_DESIRED, _via(table, name), detail=detail)
+
+    def _obstacle_to_leave(
+        self, name: str, table: MemberTable, going: Optional[AbstractSet[str]] = None
+    ) -> Optional[Obstacle]:
+        """Return why removing a member is unsafe.
+
+        :param going: the members that the plan removes. None after planning, when any undesired member counts.
+        """
+        shards, entry = shards_of(table), table.by_name.get(name)
+        if not entry or entry.may_be or name in shards.desired:
+            return _changed(name)
+        for other in table.entries:
+            is_going = other.name not in shards.desired if going is None else other.name in going
+            if other.state == SILENT or (other.state == DEAD and not other.lost and not is_going):
+                return Obstacle(
+                    Reason.NO_ANSWER,
+                    f"{other.name} is unreachable, and would bring the member back when it returns, because every "
+                    f"member must forget it. Start {other.name}, or remove it too",
+                )
+        primary = shards.members[name].primary
+        if primary in shards.owners and primary not in table.alive:
+            return Obstacle(
+                Reason.LAST_COPY, f"its primary {primary} is down, so it may have the only copy of the shard"
+            )
+        if entry.state == DEAD:
+            return self._dead_owner_obstacle(entry, table)
+        if name in shards.owners and not self.drain:
+            detail = f"it owns {slots_text(shards.members[name].slots)}. To move them, set policy.drain: true"
+            return Obstacle(Reason.DRAIN, detail)
+        if name in shards.owners and not staying_owners(table):
+            detail = (
+                "no listed primary has slots. Add a node with driver_config.rebalance: true, or list a primary again"
+            )
+            return Obstacle(Reason.LAST_COPY, detail)
+        if name not in shards.owners and not shards.members[name].primary and shards.members[name].has_keys:
+            detail = "it has keys but no slots. Run redis-cli --cluster fix, or FLUSHALL on it to give up the keys"
+            return Obstacle(Reason.DATA, detail)
+        return _coverage_obstacle(table)
+
+    def _order_obstacle(self, name: str, going: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
+        """Return why a member has to wait for other changes, or why the cluster cannot spare it."""
+        shards = shards_of(table)
+        if table.by_name[name].state == DEAD:
+            if name in shards.owners and table.joinable:
+                return Obstacle(
+                    Reason.CHANGING, f"it is removed after {min(table.joinable)} has joined to take its slots"
+                )
+            return None
+        if table.missing:
+            return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has joined")
+        # Primaries go before replicas, so that a shard keeps its replicas for as long as it has data.
+        first = min(going, key=lambda one: (one in table.alive, one not in shards.owners, one))
+        if first != name:
+            return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first} is removed first")
+        primary = shards.members[name].primary
+        if primary in shards.owners:
+            return self._replica_obstacle(name, str(primary), shards)
+        tolerance = len(shards.owners) - 1 - quorum_of(len(shards.owners) - 1)
+        if name in shards.owners and tolerance < min(self.min_tolerance, table.tolerance):
+            detail = f"without it {tolerance} primaries could fail, and policy.min_tolerance is {self.min_tolerance}"
+            return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a primary first, or lower the option")
+        return None
+
+    def _replica_obstacle(self, name: str, primary: str, shards: ShardMap) -> Optional[Obstacle]:
+        others = [one for one in shards.replicas_of(primary) if one != name]
+        for one in others:
+            if one in shards.desired and not shards.members[one].is_synced:
+                return Obstacle(Reason.CHANGING, f"it is removed after {one} has copied the data of {primary}")
+        needed = max(self.replicas or 0, self.min_tolerance)
+        if shards.members[name].is_synced and sum(shards.members[one].is_synced for one in others) < needed:
+            option = "driver_config.replicas" if needed == self.replicas else "policy.min_tolerance"
+            detail = f"without it {primary} would have too few replicas, because {option} is {needed}"
+            return Obstacle(Reason.MIN_TOLERANCE, f"{detail}: add a node first, or lower the option")
+        return None
+
+
+def shards_of(table: MemberTable) -> ShardMap:
+    return table.shards or ShardMap({})
+
+
+def staying_owners(table: MemberTable) -> frozenset[str]:
+    """Return the primaries that may receive the slots and the replicas of a member that leaves."""
+    shards = shards_of(table)
+    return shards.desired.intersection(shards.owners, table.alive)
+
+
+def empty_primaries(table: MemberTable) -> list[str]:
+    """Return the desired, running primaries that have neither slots nor keys."""
+    shards = shards_of(table)
+    return [name for name in sorted(shards.desired & table.alive) if shards.members[name].is_empty_primary]
+
+
+def _repairs(table: MemberTable) -> list[Action]:
+    """Return the most urgent repairs. They move no member in or out."""
+    shards = shards_of(table)
+    cut_off = [name for name in shards.cut_off if name in shards.desired]
+    if cut_off:
+        detail = f"some members do not reach {', '.join(cut_off)}"
+        return [_connect(Operation.MEET, cut_off[0], _via(table, cut_off[0]), detail, Reason.REPAIR)]
+    if table.blocker:
+        return []
+    # Members do not fail over a primary at whose address another node answers.
+    heirs = {shards.members[one.name].heir: one for one in table.voters if one.lost and not one.may_be}
+    failovers = [
+        _connect(Operation.FAILOVER, heir, _via(table, heir), f"its primary {one.name} lost its data", Reason.REPAIR)
+        for heir, one in heirs.items()
+        if heir
+    ]
+    if failovers or not shards.interrupted or shards.uncovered or _silent_obstacle(table):
+        return failovers
+    source, _target, slots = shards.interrupted
+    detail = f"an interrupted run left {slots_text(slots)} open"
+    return [_connect(Operation.FINISH_MIGRATION, source, _via(table, source), detail, Reason.REPAIR)]
+
+
+def _cluster_obstacle(table: MemberTable) -> Optional[Obstacle]:
+    """Return what blocks every change except a repair."""
+    shards = shards_of(table)
+    if table.blocker:
+        return Obstacle(Reason.PARTITIONED if table.is_partitioned else Reason.NO_QUORUM, table.blocker)
+    if shards.resharding:
+        return Obstacle(Reason.CHANGING, shards.resharding)
+    if shards.interrupted:
+        return Obstacle(Reason.CHANGING, f"the migration of {slots_text(shards.interrupted.slots)} is finished first")
+    return Obstacle(Reason.UNSTEADY, shards.unsettled) if shards.unsettled else None
+
+
+def _silent_obstacle(table: MemberTable) -> Optional[Obstacle]:
+    for entry in table.entries:
+        if entry.state == SILENT:
+            return Obstacle(Reason.NO_ANSWER, f"member {entry.name} does not respond, but {entry.why}")
+    return None
+
+
+def _change_obstacle(table: MemberTable) -> Optional[Obstacle]:
+    return _cluster_obstacle(table) or _silent_obstacle(table)
+
+
+def _coverage_obstacle(table: MemberTable) -> Optional[Obstacle]:
+    uncovered = shards_of(table).uncovered
+    detail = f"no running primary serves {slots_text(uncovered)}, and that has to be fixed first"
+    return Obstacle(Reason.CHANGING, detail) if uncovered else None
+
+
+def _changed(name: str) -> Obstacle:
+    return Obstacle(Reason.CHANGING, f"{name} or its shard has changed since the step was planned")
+
+
+def _via(table: MemberTable, node: str) -> str:
+    """Return a running member that stands for the cluster in a step: another primary if there is one."""
+    running: Sequence[Entry] = [entry for entry in table.entries if entry.state == RUNS]
+    return min(running, key=lambda entry: (entry.name == node, not entry.voter, entry.name)).name
+
+
+def _connect(operation: Operation, node: str, observer: str, detail: str, reason: Reason = Reason.MISSING) -> Action:
+    return Action(CONNECT, node, reason, observer, detail=detail, operation=operation)
+
+
+def _replicate(node: str, primary: str) -> Action:
+    return _connect(Operation.REPLICATE, node, primary, f"it becomes a replica of {primary}")

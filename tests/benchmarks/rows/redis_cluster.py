@@ -1,0 +1,121 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Redis Cluster: draining a primary beside the server's own tools, and reading 30 nodes beside the bare commands.
+
+With Valkey 9 on the PATH (scripts/with-conda valkey-server=9), the baseline of the drain is CLUSTER MIGRATESLOTS.
+"""
+
+from __future__ import annotations
+
+import json
+import multiprocessing
+import statistics
+import subprocess
+import time
+import tracemalloc
+from collections.abc import Callable, Iterator
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from functools import partial
+from typing import Any
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.connection import client_class
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.runs import inspect
+
+from tests.benchmarks.findings import Finding, time_alternately
+from tests.harness.erlang.clusters import run_once
+from tests.harness.redis_cluster import LIVE, PATIENCE, Cluster, Writer, has_atomic_migration, redis_cluster
+from tests.harness.waiting import wait_until
+
+_KEYS = 100_000
+"""The keys in the slots that are drained."""
+_READS = (("INFO", "server", "replication", "keyspace"), ("CLUSTER", "NODES"), ("CLUSTER", "INFO"))
+_BARE = "as many bare commands, side by side"
+_REBALANCE = "redis-cli --cluster rebalance"
+_BY_HAND = "CLUSTER MIGRATESLOTS by hand"
+_ALLOWANCE = 1.0
+"""Seconds that a run may take beyond 1.2 times CLUSTER MIGRATESLOTS."""
+
+
+def _run(topology: str, state: str, is_traced: bool = False) -> float:
+    """Drain in a process that does not share the client's interpreter lock. Return the peak of memory in MB."""
+    if is_traced:
+        tracemalloc.start()
+    result = run_once(topology_of(json.loads(topology)), memory=state)
+    assert result["pruned"], result["warnings"]
+    return tracemalloc.get_traced_memory()[1] / 1e6
+
+
+def _load_library() -> None:
+    client_class()
+
+
+def _drain(controller: ProcessPoolExecutor, cluster: Cluster, is_traced: bool = False) -> float:
+    topology = json.dumps(cluster.topology(cluster[1:], {**LIVE, "confirmation_interval": 0}))
+    return controller.submit(_run, topology, str(cluster.home / "state"), is_traced).result()
+
+
+def _rebalance(cluster: Cluster, *options: str) -> None:
+    command = ["redis-cli", "--cluster", "rebalance", cluster[1].name, "--cluster-weight", f"{cluster[0].id}=0"]
+    subprocess.run([*command, *options], stdout=subprocess.DEVNULL, check=False)
+
+
+def _migrate_by_hand(cluster: Cluster) -> None:
+    source = cluster[0]
+    for target, first, last in ((cluster[1], 2730, 5460), (cluster[2], 0, 2729)):
+        source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", target.id)
+        wait_until(lambda slot=first: slot not in source.slots, PATIENCE, "the migration")
+
+
+def _measure(drain: Callable[[Cluster], Any], keys: int) -> tuple[float, float]:
+    """Return the seconds of one drain, and the 99th percentile of a client's latency in milliseconds."""
+    with redis_cluster(replicas=0, keys=0) as cluster:
+        cluster.fill(3 * keys, size=100)
+        with Writer(cluster, interval=0.001) as writer:
+            start = time.perf_counter()
+            drain(cluster)
+            seconds = time.perf_counter() - start
+        assert (cluster[0].slots, cluster.missing(writer.written)) == ([], [])
+    return seconds, 1000 * statistics.quantiles(writer.latencies, n=100)[-1]
+
+
+def _drains(controller: ProcessPoolExecutor, quick: bool) -> Iterator[Finding]:
+    keys = _KEYS // 100 if quick else _KEYS
+    ways: dict[str, Callable[[Cluster], Any]] = {"membership": partial(_drain, controller)}
+    if has_atomic_migration():
+        ways[_BY_HAND] = _migrate_by_hand
+    else:
+        ways[_REBALANCE] = _rebalance
+        ways["the same with --cluster-pipeline 1000"] = lambda one: _rebalance(one, "--cluster-pipeline", "1000")
+    runs = [{name: _measure(drain, keys) for name, drain in ways.items()} for _run in range(1 if quick else 3)]
+    seconds, latencies = ({name: [run[name][column] for run in runs] for name in ways} for column in (0, 1))
+    if has_atomic_migration():
+        limit = 1.2 * statistics.median(seconds[_BY_HAND]) + _ALLOWANCE
+        yield Finding("Drain 5,461 slots of Valkey 9", keys, seconds, at_most=round(limit, 2))
+        return
+    yield Finding("Drain 5,461 slots of Redis", keys, seconds, goals={_REBALANCE: 0.5})
+    yield Finding("A client's p99 latency during that drain", keys, latencies, unit="ms", goals={_REBALANCE: 1.0})
+    for count in (keys,) if quick else (keys // 10, keys):
+        with redis_cluster(replicas=0, keys=3 * count) as cluster:
+            peak = _drain(controller, cluster, is_traced=True)
+        yield Finding("Memory that a Redis drain allocates", count, {"membership": [peak]}, unit="MB")
+
+
+def _default_node_timeout(node: Any) -> None:
+    node.options["cluster-node-timeout"] = 15000
+
+
+def findings(quick: bool) -> Iterator[Finding]:
+    primaries = 3 if quick else 15
+    with redis_cluster(primaries, configure=_default_node_timeout) as cluster, ThreadPoolExecutor(30) as pool:
+        topology = topology_of(cluster.topology(cluster))
+        rivals = {
+            "membership_info": lambda: inspect(topology),
+            _BARE: lambda: list(pool.map(lambda node: node.pipeline(_READS), cluster)),
+        }
+        read = time_alternately(rivals, 1 if quick else 20)
+    yield Finding("Read the nodes of a Redis Cluster", 2 * primaries, read, goals={_BARE: 1.5})
+    with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as controller:
+        controller.submit(_load_library).result()
+        yield from _drains(controller, quick)

@@ -1,0 +1,159 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The driver ``redis_cluster`` on real servers: TLS, ACL users, kinds of addresses, and mistakes in the options."""
+
+from __future__ import annotations
+
+import re
+import socket
+import subprocess
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import pytest
+
+from tests.harness.certificates import CertificateAuthority
+from tests.harness.loopback import free_port, loopback_addresses
+from tests.harness.paths import ROOT
+from tests.harness.redis_cluster import (
+    LIVE,
+    PATIENCE,
+    RedisNode,
+    empty_nodes,
+    messages,
+    redis_cluster,
+    server_program,
+    wait_healthy,
+)
+from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
+
+PASSWORD = "s3cret-of-the-driver"
+
+
+def guide_acl() -> str:
+    """Return the ACL rule of the guide without its first word, with this test's password."""
+    page = (ROOT / "docs/docsite/rst/redis_cluster.rst").read_text()
+    (rule,) = re.findall(r"^   user (selfheal on (?:.+\n)+)", page, flags=re.MULTILINE)
+    return " ".join(rule.split()).replace(">PASSWORD", f">{PASSWORD}")
+
+
+def test_tls_and_the_acl_of_the_guide_suffice_and_mistakes_are_named(tmp_path: Path) -> None:
+    authority = CertificateAuthority(tmp_path)
+    ca, client = str(authority.certificate), str(authority.issue("controller"))
+
+    def configure(node: RedisNode) -> None:
+        own = authority.issue(node.address)
+        files = {"tls-cert-file": own, "tls-key-file": own, "tls-ca-cert-file": ca}
+        node.options |= {"port": 0, "tls-port": node.port, "tls-cluster": "yes", "tls-replication": "yes", **files}
+        node.options |= {"requirepass": "admin", "masterauth": "admin", "user": guide_acl()}
+        node.access = {"password": "admin", "ssl_ca_certs": ca, "ssl_certfile": client, "ssl_check_hostname": False}
+
+    with empty_nodes(3, configure) as cluster:
+        tls = {"ca_cert": ca, "client_cert": client}
+        cluster.driver_config = {"username": "selfheal", "password": PASSWORD, "tls": tls, "create": True}
+        for mistake, fact in (
+            ({"password": "wrong-password"}, "rejected the login"),
+            ({"username": None, "password": None}, "driver_config.password"),
+            ({"tls": None}, "set driver_config.tls"),
+            ({"tls": {"ca_cert": ca}}, "client_cert"),
+            ({"tls": {"client_cert": client}}, "ca_cert"),
+        ):
+            result = cluster.heal(cluster, **mistake)
+            assert (result["failed"], result["changed"], fact in result["msg"]) == (True, False, True), result["msg"]
+            assert not re.search(f"{PASSWORD}|wrong-password", str(result))
+
+        created = cluster.heal(cluster)
+        assert created["verdict"] == "whole", messages(created)
+        cluster.fill(500)
+        cluster.append(cluster.newcomer())
+        grown = cluster.heal(cluster, replicas=1)
+        assert cluster[3].primary_id == cluster[0].id, messages(grown)
+        shrunk = cluster.heal(cluster[1:], LIVE)
+        assert shrunk["verdict"] == "whole", messages(shrunk)
+        wait_healthy(cluster[1:])
+        assert cluster.missing() == []
+        assert [entry for node in cluster for entry in node.call("ACL", "LOG") if entry[3] != "auth"] == []
+
+
+def test_servers_that_are_not_cluster_nodes_are_named() -> None:
+    with redis_cluster(replicas=0) as cluster:
+        standalone, address = cluster.newcomer(cluster_enabled="no"), next(cluster.addresses)
+        (cluster.home / "sentinel.conf").write_text(f"bind {address}\nport 26379\nlogfile sentinel.log\n")
+        command = ["setpriv", "--pdeathsig", "KILL", server_program(), "./sentinel.conf", "--sentinel"]
+        with subprocess.Popen(command, cwd=cluster.home) as sentinel:
+            try:
+                wait_until(lambda: is_listening(address, 26379), PATIENCE, "the Sentinel to start")
+                wrong = [standalone.name, f"{address}:26379", f"{cluster[0].address}:16379"]
+                result = cluster.heal([*cluster[1:], *wrong], LIVE)
+            finally:
+                sentinel.kill()
+        reasons = [result["unreachable_nodes"][name] for name in wrong]
+        assert all(fact in why for fact, why in zip(("cluster mode", "Sentinel", "bus port"), reasons)), reasons
+        assert (result["changed"], len(cluster[0].slots)) == (False, 5461)
+        assert "remove driver_config.tls" in cluster.heal(cluster, tls={}, timeout=2)["msg"]
+
+
+def is_listening(address: str, port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex((address, port)) == 0
+
+
+def test_ipv6_nodes_on_one_host_with_announced_host_names() -> None:
+    def configure(node: RedisNode) -> None:
+        node.address, node.port = "::1", free_port("::1")
+        node.options |= {"cluster-port": free_port("::1"), "cluster-announce-hostname": "localhost"}
+
+    with empty_nodes(4, configure) as cluster:
+        created = cluster.heal(cluster, create=True)
+        assert created["verdict"] == "whole", messages(created)
+        cluster.fill(500)
+        shrunk = cluster.heal(cluster[1:], LIVE)
+        assert [one["node"] for one in shrunk["pruned"]] == [f"localhost:{cluster[0].port}"], messages(shrunk)
+        wait_healthy(cluster[1:])
+        assert cluster.missing() == []
+
+
+def test_nodes_that_announce_other_addresses_than_the_source_lists() -> None:
+    def configure(node: RedisNode) -> None:
+        (outside,) = loopback_addresses(1)
+        node.options |= {"bind": f"{node.address} {outside}", "cluster-announce-ip": outside}
+
+    with empty_nodes(4, configure) as cluster:
+        created = cluster.heal(cluster, create=True)
+        assert created["verdict"] == "whole", messages(created)
+        cluster.fill(500)
+        shrunk = cluster.heal(cluster[1:], LIVE)
+        announced = f"{cluster[0].options['cluster-announce-ip']}:6379"
+        assert [one["node"] for one in shrunk["pruned"]] == [announced], messages(shrunk)
+        wait_healthy(cluster[1:])
+        assert cluster.missing() == []
+
+
+@contextmanager
+def impostor(address: str, reply: bytes) -> Iterator[str]:
+    """Serve a port that answers everything with the same bytes."""
+    with socket.create_server((address, 6379)) as server:
+
+        def serve() -> None:
+            with suppress(OSError), server.accept()[0] as client:
+                while client.recv(65536):
+                    client.sendall(reply)
+
+        threading.Thread(target=serve, daemon=True).start()
+        yield f"{address}:6379"
+
+
+@pytest.mark.parametrize(
+    "reply",
+    [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"+OK\r\n" * 3, b":1\r\n" * 3, b"$99\r\nshort", b"*1\r\n" * 5000],
+    ids=["silence", "http", "status", "number", "truncated", "nested"],
+)
+def test_garbage_or_silence_makes_a_node_unreachable(reply: bytes) -> None:
+    with empty_nodes(0) as cluster, impostor(next(cluster.addresses), reply) as name:
+        result = cluster.heal([name], create=True, timeout=1)
+    assert (result["verdict"], list(result["unreachable_nodes"])) == ("no_node_answers", [name])

@@ -1,0 +1,142 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The driver ``redis_cluster`` on real servers: lost disks, new addresses, uncovered slots and maintenance."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import RoundError
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import (
+    MaintenanceRequest,
+    maintain,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
+
+from tests.harness.etcd_runs import refusals
+from tests.harness.redis_cluster import (
+    AT_ONCE,
+    PATIENCE,
+    Cluster,
+    RedisNode,
+    Writer,
+    messages,
+    redis_cluster,
+    steps,
+    wait_healthy,
+)
+from tests.harness.waiting import wait_until
+
+pytestmark = pytest.mark.long
+
+
+def lose_disk(cluster: Cluster, node: RedisNode) -> str:
+    """Restart a node without its data, wait until the others have noticed, and return its old id."""
+    old = node.id
+    node.lose_disk()
+    others = [one for one in cluster if one is not node]
+    wait_until(lambda: all("noaddr" in one.lines()[old][2] for one in others), PATIENCE, "the flag noaddr")
+    return old
+
+
+def test_replica_takes_over_from_a_primary_that_lost_its_disk() -> None:
+    with redis_cluster() as cluster:
+        lost, heir = cluster[0], cluster[3]
+        heir.call("CONFIG", "SET", "cluster-replica-no-failover", "yes")  # Valkey would do it by itself
+        lost.options["repl-diskless-sync-delay"] = 600  # the replica must not copy the empty node first
+        old = lose_disk(cluster, lost)
+        result = cluster.heal(cluster, replicas=1)
+        assert steps(result)[0] == ("failover", heir.name), messages(result)
+        assert ("forget", old) in steps(result)
+        assert result["verdict"] == "whole", messages(result)
+        wait_healthy(cluster)
+        assert (lost.primary_id, cluster.missing()) == (heir.id, [])
+
+
+def test_slots_without_a_copy_are_given_up_only_by_name() -> None:
+    with redis_cluster(replicas=0) as cluster:
+        lost = cluster[0]
+        held = lost.call("DBSIZE")
+        old = lose_disk(cluster, lost)
+        for patterns in ([], ["slots:5461-10921"]):
+            result = cluster.heal(cluster, {**AT_ONCE, "accept_loss": patterns})
+            assert (refusals(result), result["verdict"]) == ({old: "last_copy"}, "not_whole"), messages(result)
+            assert "slots:0-5460" in messages(result)
+            assert old in cluster[1].lines()
+
+        result = cluster.heal(cluster, {**AT_ONCE, "accept_loss": ["slots:0-5460"]})
+        assert result["verdict"] == "whole", messages(result)
+        wait_healthy(cluster)
+        assert (len(lost.slots), len(cluster.missing())) == (5461, held)
+
+
+def test_replica_that_copied_the_empty_node_is_no_copy() -> None:
+    with redis_cluster() as cluster:
+        lost, replica = cluster[0], cluster[3]
+        replica.call("CONFIG", "SET", "cluster-replica-no-failover", "yes")
+        old = lose_disk(cluster, lost)
+        wait_until(lambda: "state=online" in lost.call("INFO", "replication"), PATIENCE, "the replica to connect")
+        wait_until(lambda: "status:up" in replica.call("INFO", "replication"), PATIENCE, "the replica to copy it")
+        assert replica.call("DBSIZE") == 0
+        result = cluster.heal(cluster)
+        assert refusals(result) == {old: "last_copy"}, messages(result)
+        assert replica.primary_id == old
+
+
+def test_pods_that_all_get_new_addresses_meet_again() -> None:
+    with redis_cluster() as cluster:
+
+        def pods() -> list[dict[str, str]]:
+            return [{"name": f"redis-{number}", "address": node.address} for number, node in enumerate(cluster)]
+
+        assert cluster.heal(pods())["verdict"] == "whole"
+        ids = [node.id for node in cluster]
+        for node in cluster:
+            node.call("SAVE")
+        for node in cluster:
+            node.kill()
+        # One pod gets the old address of another, which the members take for a lost disk.
+        addresses = [cluster[1].address, *(next(cluster.addresses) for _node in cluster[1:])]
+        for node, address in zip(cluster, addresses):
+            node.address = address
+            node.start()
+        result = cluster.heal(pods())
+        assert {operation for operation, _node in steps(result)} == {"meet"}, messages(result)
+        wait_healthy(cluster)
+        assert ([node.id for node in cluster], cluster.missing()) == (ids, [])
+        assert cluster.heal(pods())["verdict"] == "whole"
+
+
+def test_slot_that_only_its_owner_has_dropped_is_reported() -> None:
+    with redis_cluster(replicas=0) as cluster:
+        cluster[1].call("CLUSTER", "DELSLOTS", 6000)
+        result = cluster.heal(cluster, create=True)
+        assert (result["verdict"], result["changed"]) == ("not_whole", False)
+        assert "slot 6000" in messages(result)
+
+
+def maintenance(cluster: Cluster, node: RedisNode, is_present: bool, wait: float = PATIENCE) -> Any:
+    topology = topology_of(cluster.topology(cluster))
+    state = open_state(topology, str(cluster.home / "state"))
+    return maintain(topology, MaintenanceRequest(node.name, is_present, wait), state, lambda _event: None).values
+
+
+def test_rolling_restart_fails_each_primary_over_and_loses_no_write() -> None:
+    with redis_cluster() as cluster:
+        with Writer(cluster) as writer:
+            for node in (cluster[0], cluster[3]):  # a primary, and then the replica that has taken over
+                assert "hand_over" in maintenance(cluster, node, True)["operations"]
+                assert node.slots == []
+                node.kill()
+                node.start()
+                maintenance(cluster, node, False)
+        wait_healthy(cluster)
+        assert writer.lost() == []
+
+        cluster[4].kill()
+        with pytest.raises(RoundError, match=cluster[4].name):
+            maintenance(cluster, cluster[1], True, wait=1)
+        assert cluster[1].slots

@@ -1,0 +1,295 @@
+# Copyright (c) 2026, the selfheal.cluster maintainers
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""From the replies of Redis nodes to a plan, without servers: parsing, the shard map, the rules and the placement."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass, field
+
+import pytest
+from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster import replies
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.redis_cluster.driver import RedisClusterDriver
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError, UnreachableError
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery, Node
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.policy import Absence
+from ansible_collections.selfheal.cluster.plugins.module_utils._model.shards import (
+    ALL_SLOTS,
+    ShardMap,
+    ShardMember,
+    slot_count,
+    slot_ranges,
+    slot_set,
+)
+from ansible_collections.selfheal.cluster.plugins.module_utils._planner.plan import plan
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.stopping import StopRules
+from ansible_collections.selfheal.cluster.plugins.module_utils._rules.tables import placement
+from hypothesis import given
+from hypothesis import strategies as st
+
+THIRDS = ("0-5460", "5461-10922", "10923-16383")
+POLICY = {"absent_for": 0, "confirmations": 1, "max_prune": "100%", "prune_live": True, "drain": True}
+
+
+def id_of(number):
+    return f"{number:040x}"
+
+
+def name(number):
+    return f"10.0.0.{number}:6379"
+
+
+@dataclass
+class Fake:
+    """One node. ``flags``: how the others see it. ``own``: what only its own line has. ``knows``: None for all."""
+
+    slots: str = ""
+    primary: int = 0
+    runs: bool = True
+    flags: str = ""
+    own: str = ""
+    knows: set[int] | None = None
+    keys: int = 0
+    info: dict[str, str] = field(default_factory=dict)
+
+
+def healthy():
+    return {
+        **{n: Fake(THIRDS[n - 1], keys=9) for n in (1, 2, 3)},
+        **{n: Fake(primary=n - 3, keys=9) for n in (4, 5, 6)},
+    }
+
+
+def report_of(number, nodes):
+    me, lines = nodes[number], []
+    known = {n for n, one in nodes.items() if one.knows is None} if me.knows is None else me.knows
+    for other in sorted({number, *known}):
+        node, is_me = nodes[other], other == number
+        flags = ["myself"] * is_me + ["slave" if node.primary else "master"] + ([] if is_me else node.flags.split())
+        address = ":0@0" if "noaddr" in flags else f"{name(other)}@16379"
+        words = id_of(other), address, ",".join(flags), id_of(node.primary) if node.primary else "-", 0, 0, other
+        lines.append(" ".join(map(str, (*words, "connected", node.slots, node.own * is_me))).strip())
+    link = "up" if me.primary and nodes[me.primary].runs else "down"
+    info = {"redis_version": "7.0.15", "master_repl_offset": "1", "master_link_status": link, "db0": f"keys={me.keys}"}
+    info = {**info, "master_replid": str(me.primary or number), **me.info}
+    return replies.node_report(info, "\n".join(lines).encode(), b"cluster_state:ok", [], f"10.0.0.{number}")
+
+
+def observed(nodes, listed, policy, config):
+    params = {"strategy": "static", "config": {"nodes": []}, "driver": "redis_cluster", "driver_config": config}
+    topology = topology_of({**params, "policy": {**POLICY, **(policy or {})}})
+    desired = [Node(name(number), f"10.0.0.{number}", port=6379) for number in listed]
+
+    class Driver(RedisClusterDriver):
+        async def read_member(self, node):
+            number = int(node.address.rpartition(".")[2])
+            if number not in nodes or not nodes[number].runs:
+                raise UnreachableError("refused")
+            return report_of(number, nodes)
+
+    driver = Driver(topology)
+    return topology, driver, desired, asyncio.run(driver.observe(desired, lambda _name: True))
+
+
+def planned(nodes, listed, policy=None, is_partial=False, **config):
+    """Return the plan for these nodes, as (operation or refusal reason, node number) pairs."""
+    topology, driver, desired, observation = observed(nodes, listed, policy, config)
+    discovery = Discovery.partial(desired, ["cut short"]) if is_partial else Discovery.complete(desired)
+    found = plan(discovery, observation, topology.policy, driver.rules, absence=Absence(clock=str))
+    numbers = {text(number): number for number in range(20) for text in (name, id_of)}
+    return [(str(one.reason if one.kind == "refuse" else one.operation), numbers[one.node]) for one in found.actions]
+
+
+def empty():
+    return Fake(knows=set())
+
+
+def test_healthy_cluster_needs_nothing():
+    assert planned(healthy(), range(1, 7), replicas=1, rebalance=True, create=True) == []
+
+
+@pytest.mark.parametrize(
+    ("flags", "expected"), [("", "no_answer"), ("fail?", "no_answer"), ("fail", "forget"), ("noaddr", "forget")]
+)
+def test_replica_is_forgotten_only_when_the_primaries_flag_it(flags, expected):
+    assert planned({**healthy(), 6: Fake(primary=3, runs=False, flags=flags)}, range(1, 6)) == [(expected, 6)]
+
+
+def test_member_that_only_one_node_still_lists_is_forgotten_again():
+    nodes = {**healthy(), 7: Fake(primary=3, runs=False, flags="fail", knows=set())}
+    nodes[6].knows = set(range(1, 8))
+    for number in range(1, 6):
+        nodes[number].knows = set(range(1, 7))
+    assert planned(nodes, range(1, 7)) == [("forget", 7)]
+
+
+@pytest.mark.parametrize("accepted", [[], ["*"]])
+def test_dead_primary_with_a_replica_stays_whatever_loss_is_accepted(accepted):
+    nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="fail")}
+    assert planned(nodes, range(2, 7), {"accept_loss": accepted}) == [("owns_slots", 1)]
+
+
+@pytest.mark.parametrize(
+    ("info", "expected"),
+    [
+        ({}, [("owns_slots", 1), ("failover", 4)]),
+        ({"master_link_down_since_seconds": "-1"}, [("last_copy", 1)]),
+        ({"master_link_status": "up"}, [("last_copy", 1)]),
+    ],
+    ids=["has the data", "has restarted", "has copied an empty node"],
+)
+def test_replica_of_a_lost_primary_takes_over_only_with_the_data(info, expected):
+    nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="noaddr"), 4: Fake(primary=1, info=info)}
+    assert planned(nodes, range(2, 7)) == expected
+
+
+def test_lost_primary_that_may_be_an_unreachable_listed_node_is_left_alone():
+    nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="noaddr")}
+    assert planned(nodes, [2, 3, 4, 5, 6, 9], {"accept_loss": ["*"]}) == [("unidentified", 1), ("no_answer", 9)]
+
+
+def test_nothing_changes_without_a_majority_of_primaries():
+    nodes = {**healthy(), 7: empty()}
+    nodes[1].runs = nodes[2].runs = False
+    assert planned(nodes, [1, 2, 3, 4, 5, 7]) == [("no_quorum", 6), ("no_quorum", 7)]
+
+
+@pytest.mark.parametrize(
+    ("slots", "expected"),
+    [
+        ((5459, 5460), [("changing", 1), ("finish_migration", 1)]),
+        ((5460,), [("changing", 1), ("finish_migration", 1)]),
+        ((0,), [("changing", 1)]),
+        ((0, 1), [("changing", 1)]),
+    ],
+)
+def test_only_the_highest_open_slots_count_as_an_interrupted_run(slots, expected):
+    nodes = healthy()
+    nodes[1].own = " ".join(f"[{slot}->-{id_of(2)}]" for slot in slots)
+    nodes[2].own = " ".join(f"[{slot}-<-{id_of(1)}]" for slot in slots)
+    assert planned(nodes, range(2, 7)) == expected
+
+
+def test_replica_is_not_removed_while_its_shard_has_no_running_primary():
+    nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="fail")}
+    assert planned(nodes, [1, 2, 3, 5, 6]) == [("no_answer", 4)]
+
+
+def test_dead_replica_of_a_lost_primary_stays_until_the_slots_are_given_up():
+    nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="noaddr"), 4: Fake(primary=1, runs=False, flags="fail")}
+    assert planned(nodes, [2, 3, 5, 6]) == [("last_copy", 1), ("last_copy", 4)]
+    assert planned(nodes, [2, 3, 5, 6], {"accept_loss": ["slots:0-5460"]}) == [("forget", 1), ("last_copy", 4)]
+
+
+def test_primary_is_drained_before_its_replica_leaves():
+    assert planned(healthy(), [2, 3, 5, 6]) == [("drain", 1), ("changing", 4)]
+    assert planned(healthy(), [2, 3, 5, 6], {"min_tolerance": 1})[0] == ("min_tolerance", 1)
+
+
+def test_partial_discovery_neither_removes_a_member_nor_moves_a_replica():
+    nodes = {**healthy(), 7: Fake(primary=1)}
+    assert planned(nodes, [1, 2, 3, 4, 5, 7], is_partial=True, replicas=1) == [("partial", 6)]
+    assert planned(nodes, [1, 2, 3, 4, 5, 7], replicas=1) == [("min_tolerance", 6), ("replicate", 7)]
+
+
+@pytest.mark.parametrize(
+    ("config", "roles"),
+    [
+        ({}, []),
+        ({"replicas": 2}, [("replicate", 7), ("replicate", 8)]),
+        ({"rebalance": True}, [("replicate", 8), ("migrate_slots", 7)]),
+        ({"rebalance": True, "replicas": 0}, [("migrate_slots", 7), ("migrate_slots", 8)]),
+    ],
+)
+def test_new_nodes_get_the_roles_that_the_options_ask_for(config, roles):
+    assert planned({**healthy(), 7: empty(), 8: empty()}, range(1, 9), **config) == [("meet", 7), ("meet", 8), *roles]
+
+
+def test_forgotten_node_that_still_lists_the_members_is_not_met():
+    nodes = {**healthy(), 7: Fake(knows=set(range(1, 7)))}
+    assert planned(nodes, [1, 7], {"prune": False})[-1] == ("other_cluster", 7)
+
+
+def test_partial_discovery_creates_no_cluster():
+    found = planned({n: empty() for n in (1, 2, 3)}, (1, 2, 3), is_partial=True, create=True)
+    assert {reason for reason, _node in found} == {"partial"}
+
+
+@pytest.mark.parametrize(
+    ("changes", "policy", "may_stop"),
+    [
+        ({}, {}, {1, 2, 3, 4, 5, 6}),
+        ({4: Fake(primary=1, info={"master_link_status": "down"})}, {}, {2, 3, 4, 5, 6}),
+        ({1: Fake(THIRDS[0], runs=False, flags="fail")}, {}, {1, 2, 3, 5, 6}),
+        ({6: Fake(primary=1)}, {"min_tolerance": 1}, {1, 4, 6}),
+        ({1: Fake(THIRDS[0], own=f"[0->-{id_of(2)}]")}, {}, set()),
+    ],
+    ids=["healthy", "a replica is behind", "a primary is down", "min_tolerance", "a slot is open"],
+)
+def test_member_may_stop_only_if_its_shard_keeps_a_current_copy(changes, policy, may_stop):
+    topology, driver, desired, observation = observed({**healthy(), **changes}, range(1, 7), policy, {})
+    readiness = asyncio.run(driver.read_readiness(observation))
+    rules = StopRules(frozenset(node.name for node in desired), observation, readiness, topology.policy, {})
+    assert {number for number in range(1, 7) if not rules.may_stop(name(number)).obstacles} == may_stop
+
+
+@pytest.mark.parametrize("hosts", ["aabbcc", "abcabc", "aaabbb", "abccba"])
+def test_no_replica_shares_a_host_with_its_primary_if_that_can_be_avoided(hosts):
+    members = {str(number): ShardMember(host) for number, host in enumerate(hosts)}
+    primaries = placement.first_primaries(members, 1)
+    pairs = placement.pair_replicas(members, dict.fromkeys(primaries, ()), sorted(members.keys() - primaries), 1)
+    assert sorted(pairs.values()) == sorted(primaries)
+    assert all(members[replica].host != members[primary].host for replica, primary in pairs.items())
+    assert {members[primary].host for primary in primaries} == set(hosts)
+
+
+@given(st.sets(st.integers(1, 16383), min_size=1, max_size=6))
+def test_drain_moves_each_slot_once_and_fills_the_smallest_primaries(cuts):
+    bounds = [0, *sorted(cuts), 16384]
+    slots = {str(n): slot_set([(first, end - 1)]) for n, (first, end) in enumerate(zip(bounds, bounds[1:]))}
+    targets, receivers = slots.keys() - {"0"}, set()
+    for _move in range(2 * len(slots)):
+        if slots["0"]:
+            shards = ShardMap({name: ShardMember(slots=own) for name, own in slots.items()})
+            move = placement.draining_move(shards, "0", targets)
+            assert move.slots & slots["0"] == move.slots != 0
+            slots["0"] &= ~move.slots
+            slots[move.target] |= move.slots
+            receivers.add(move.target)
+    assert (slots["0"], sum(slots.values())) == (0, ALL_SLOTS)
+    assert max(slot_count(slots[one]) for one in receivers) <= min(slot_count(slots[one]) for one in targets) + 1
+
+
+def test_lines_with_ipv6_host_names_and_no_address_are_parsed():
+    text = (
+        f"{id_of(1)} fd00::1:7000@17000,pod-0.redis,tls-port=0 myself,master - 0 0 1 connected 0-5 7 [7->-{id_of(2)}]\n"
+        f"{id_of(2)} :0@0 master,noaddr - 17 0 2 disconnected\n"
+        f"{id_of(3)} :0@0, slave,noaddr {id_of(1)} 0 0 1 disconnected\n"
+    )
+    own, lost, other = replies.parse_nodes(text.encode())
+    assert own.member.clients == ("[fd00::1]:7000", "pod-0.redis:7000")
+    assert (slot_ranges(own.slots), own.migrating) == ([(0, 5), (7, 7)], {7: id_of(2)})
+    assert (lost.member.clients, lost.is_reached, other.primary) == ((), False, id_of(1))
+
+
+@pytest.mark.parametrize("end", ["16384", "9-3", "x", "[1->-short]", "0-99999"])
+def test_malformed_slots_are_an_error(end):
+    with pytest.raises(ValueError, match="slot"):
+        replies.parse_nodes(f"{id_of(1)} :1@2 myself,master - 0 0 1 connected {end}".encode())
+
+
+@pytest.mark.parametrize(
+    ("nodes", "config", "option"),
+    [
+        (["10.0.0.1"], {"replicas": -1}, "driver_config.replicas"),
+        (["https://10.0.0.1:6379"], {}, r"config.nodes\[0\]"),
+        (["10.0.0.1", "10.0.0.1:6379"], {}, r"config.nodes\[1\]"),
+    ],
+)
+def test_bad_options_are_named(nodes, config, option):
+    with pytest.raises(OptionError, match=option):
+        topology_of(
+            {"strategy": "static", "config": {"nodes": nodes}, "driver": "redis_cluster", "driver_config": config}
+        )
