@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import random
 import re
 import secrets
@@ -118,6 +117,7 @@ class RedisNodes:
         the connections, so a killed run leaves none behind.
 
         :returns: None if the lock is held, or else the address of the controller that holds it.
+        :raises Refused: a primary did not take the lock.
         """
         now = asyncio.get_running_loop().time
         deadline, connections = now() + _LOCK_WAIT, [self.connection(node) for node in nodes]
@@ -147,15 +147,15 @@ class RedisNodes:
             self._connections.pop(place).close()
 
     async def _other_holder(self, connection: NodeConnection) -> Optional[str]:
-        # A node that has failed is skipped. The observation that follows decides what that means.
-        with contextlib.suppress(UnreachableError):
-            commands = [("CLIENT", "SETNAME", self._lock_name), ("CLIENT", "LIST", "TYPE", "normal")]
+        commands = [("CLIENT", "SETNAME", self._lock_name), ("CLIENT", "LIST", "TYPE", "normal")]
+        try:
             _named, clients = await connection.pipeline(commands)
-            holders = _LOCK_HOLDER.findall(clients.decode("utf-8", "replace")) if isinstance(clients, bytes) else []
-            if not any(name == self._lock_name for _address, name in holders):
-                raise Refused(f"{connection} does not list the controller's connection in CLIENT LIST")
-            return next((address for address, name in holders if name != self._lock_name), None)
-        return None
+        except UnreachableError as error:
+            raise Refused(f"the cluster could not be locked: {error}") from None
+        holders = _LOCK_HOLDER.findall(clients.decode("utf-8", "replace")) if isinstance(clients, bytes) else []
+        if not any(name == self._lock_name for _address, name in holders):
+            raise Refused(f"{connection} does not list the controller's connection in CLIENT LIST")
+        return next((address for address, name in holders if name != self._lock_name), None)
 
 
 async def _read(connection: NodeConnection) -> NodeReport:
