@@ -235,9 +235,13 @@ class Cluster(list[RedisNode]):
         self.wait_replicated()
 
     def wait_replicated(self) -> None:
+        def offset(node: RedisNode) -> int:
+            return int(node.call("INFO", "replication").partition("master_repl_offset:")[2].split()[0])
+
+        written = {node.id: offset(node) for node in self.running}
+
         def is_copied() -> bool:
-            sizes = {node.id: node.call("DBSIZE") for node in self.running}
-            return all(sizes[node.id] == sizes.get(node.primary_id, sizes[node.id]) for node in self.running)
+            return all(offset(node) >= written.get(node.primary_id, 0) for node in self.running)
 
         wait_until(is_copied, PATIENCE, "the replicas to have all keys")
 

@@ -29,7 +29,7 @@ _VERBS: dict[str, Verb] = {
     Operation.REMOVE: Verb("remove", "removed"),
     Operation.FORGET: Verb("forget", "forgot"),
     Operation.MEET: Verb("meet", "met"),
-    Operation.ADD_SLOTS: Verb("assign the slots, beginning with", "assigned the slots, beginning with"),
+    Operation.ADD_SLOTS: Verb("assign slots via", "assigned slots via"),
     Operation.REPLICATE: Verb("attach replica", "attached replica"),
     Operation.MIGRATE_SLOTS: Verb("migrate slots to", "migrated slots to"),
     Operation.FINISH_MIGRATION: Verb("finish the migration from", "finished the migration from"),

@@ -115,8 +115,7 @@ class Changes:
         source, target, slots = migration
         primaries = [name for name in self._running if name != source and not self._shards.members[name].primary]
         if target not in primaries:
-            counts = [("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slot_list(slots)]
-            holders = [name for name in primaries if any(await self._connection(name).pipeline(counts))]
+            holders = [name for name in primaries if await self._has_part_of(name, migration)]
             if len(holders) > 1:
                 return Failed(f"{' and '.join(holders)} have keys of {slots_text(slots)}. Run redis-cli --cluster fix")
             if not primaries or not (holders or self._may_give_up(migration)):
@@ -150,6 +149,20 @@ class Changes:
 
     def _end(self, name: str) -> End:
         return End(self._reports[name].id, self._connection(name))
+
+    async def _has_part_of(self, name: str, migration: Migration) -> bool:
+        """Return True if a primary owns one of the open slots, or has keys of one.
+
+        Redis 8.4 and newer hide the keys of a slot that the node neither owns nor imports, so it imports for a moment.
+        """
+        if self._shards.members[name].slots & migration.slots:
+            return True
+        slots, source = slot_list(migration.slots), self._reports[migration.source].id
+        commands: list[Command] = [("CLUSTER", "SETSLOT", slot, "IMPORTING", source) for slot in slots]
+        commands += [("CLUSTER", "COUNTKEYSINSLOT", slot) for slot in slots]
+        commands += [("CLUSTER", "SETSLOT", slot, "STABLE") for slot in slots]
+        replies = await self._connection(name).pipeline(commands, GOSSIP)
+        return any(replies[len(slots) : 2 * len(slots)])
 
     def _may_give_up(self, migration: Migration) -> bool:
         """Return True if no key can be only on the target, or the operator accepts the loss.
