@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..plugin_utils._inventory.raw_text import content_of
+from ..plugin_utils._inventory.raw_text import parse_inventory_text
 
 
 def value_in_text(text: str, topology: str, option: str, key: str) -> Any:
     """Return one key of a topology's option from the text of an inventory file. See value_in_text.yml."""
-    return content_of(str(text))["topologies"][topology][option][key]
+    return parse_inventory_text(str(text))["topologies"][topology][option][key]
 
 
 class FilterModule:

@@ -152,7 +152,7 @@ from ..plugin_utils._inventory.cluster_file import (
 )
 from ..plugin_utils._inventory.controller_paths import with_controller_paths
 from ..plugin_utils._inventory.problems import InventoryProblems
-from ..plugin_utils._inventory.raw_text import content_of, is_cluster_file
+from ..plugin_utils._inventory.raw_text import is_cluster_file, parse_inventory_text
 from ..plugin_utils._inventory.source_options import (
     PluginError,
     nodes_with_warnings,
@@ -204,7 +204,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
 
     def _check_file(self, path: str) -> None:
         """Check the file's top-level keys first. Ansible would ignore a misspelt option and report a missing one."""
-        document = content_of(self.loader.get_text_file_contents(path).rstrip())  # as the lookup ``file`` returns it
+        document = parse_inventory_text(
+            self.loader.get_text_file_contents(path).rstrip()
+        )  # as the lookup ``file`` returns it
         if isinstance(document, Mapping) and document.get("plugin") == self.NAME:
             check_top_level(document, self.option_definitions)
 

@@ -175,11 +175,11 @@ def etcd_status(data: bytes) -> bool:
 
 
 def etcd_members(data: bytes) -> bool:
-    return _etcd(etcd_answers.list_in, data)
+    return _etcd(etcd_answers.parse_member_list, data)
 
 
 def etcd_alarms(data: bytes) -> bool:
-    return _etcd(etcd_answers.alarms_in, data)
+    return _etcd(etcd_answers.parse_alarms, data)
 
 
 def _etcd(read: Callable[[dict[str, object]], object], data: bytes) -> bool:

@@ -232,9 +232,9 @@ def test_learner_that_was_added_without_a_reply_is_recognised_later(monkeypatch:
         async def add(*arguments: Any) -> Any:
             for follower in followers:
                 follower.freeze()
-            return await changes.add(*arguments)
+            return await changes.add_learner(*arguments)
 
-        monkeypatch.setattr(driver, "add", add)
+        monkeypatch.setattr(driver, "add_learner", add)
         heal([*members, newcomer], driver_config={"timeout": 1})
         for follower in followers:
             follower.thaw()

@@ -83,7 +83,7 @@ def test_run_waits_only_once_for_a_learner_that_is_behind(monkeypatch: pytest.Mo
 
     async def promote(members: object, step: object, learner: object, seconds: float) -> object:
         waits.append(seconds)
-        return await changes.promote(members, step, learner, min(seconds, 0.2))
+        return await changes.promote_learner(members, step, learner, min(seconds, 0.2))
 
     async def refuse(*_arguments: object) -> bool:
         return False
@@ -91,7 +91,7 @@ def test_run_waits_only_once_for_a_learner_that_is_behind(monkeypatch: pytest.Mo
     with etcds(1) as members:
         learner = members.newcomer()
         learner.start_with(start_options(heal(members.made)))
-        monkeypatch.setattr(driver, "promote", promote)
+        monkeypatch.setattr(driver, "promote_learner", promote)
         monkeypatch.setattr(changes, "_try_promote", refuse)
         result = heal(members.made)
         assert (result["verdict"], "behind the leader" in warnings(result)) == ("changing", True)

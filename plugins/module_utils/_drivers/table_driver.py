@@ -158,7 +158,7 @@ class TableDriver(Driver, Generic[R]):
 
         An override reads with :meth:`read_all`, and passes what it found to :meth:`store_reports`.
         """
-        reports, unreachable, others = await self._read_with_others(desired)
+        reports, unreachable, others = await self._read_desired_and_other_members(desired)
         main = self.choose_list(reports.values())
         if not main:
             self.store_reports((), {})
@@ -166,20 +166,20 @@ class TableDriver(Driver, Generic[R]):
                 {}, {**unreachable, **dict.fromkeys(reports, Unreachable(_why_no_authoritative_list(reports)))}
             )
         nodes = {node.name: node for node in desired}
-        strangers = {name: report for name, report in reports.items() if self.is_foreign(report, main)}
-        inside = {name: report for name, report in reports.items() if name not in strangers}
+        foreign_reports = {name: report for name, report in reports.items() if self.is_foreign(report, main)}
+        inside = {name: report for name, report in reports.items() if name not in foreign_reports}
         responding = {**{report.id: (nodes[name], report) for name, report in inside.items()}, **others}
         silent = [node for node in desired if node.name not in inside]
         is_complete = responding.keys() >= main.ids and all(
-            report.connected is None or main.ids <= {number, *report.connected}
-            for number, (_node, report) in responding.items()
+            report.connected is None or main.ids <= {member_id, *report.connected}
+            for member_id, (_node, report) in responding.items()
         )
         hosts = {*map(host_of, desired), *_member_hosts(main.members)} if silent or not is_complete else ()
         snapshot = ClusterSnapshot(
             main,
             inside,
-            {number: report for number, (_node, report) in others.items()},
-            strangers,
+            {member_id: report for member_id, (_node, report) in others.items()},
+            foreign_reports,
             addresses=await self._resolve_hosts(hosts) if hosts else {},
             connected={} if is_complete else await self._read_peer_connections(responding),
             lost=self._lost,
@@ -195,9 +195,9 @@ class TableDriver(Driver, Generic[R]):
         snapshot = replace(snapshot, ports=ports, silent=places)
         wanted = {node.name for node in desired if node.state != TERMINATING}
         table = self.annotate(snapshot.table(self.system, wanted, self.needs_leader), snapshot)
-        blank = {name: (nodes[name], report) for name, report in strangers.items() if report.blank}
+        blank = {name: (nodes[name], report) for name, report in foreign_reports.items() if report.blank}
         self.store_reports(
-            main.members, {**blank, **{snapshot.names[number]: one for number, one in responding.items()}}
+            main.members, {**blank, **{snapshot.names[member_id]: one for member_id, one in responding.items()}}
         )
         for entry in table.entries:
             if entry.state == DEAD and entry.start_instructions and entry.name in unreachable:
@@ -286,7 +286,7 @@ class TableDriver(Driver, Generic[R]):
             self._timed_out[place] = why
         return why
 
-    async def _read_with_others(
+    async def _read_desired_and_other_members(
         self, desired: Sequence[Node]
     ) -> tuple[dict[str, R], dict[str, Unreachable], dict[str, tuple[Node, R]]]:
         """Read the desired nodes, and at their own addresses the members that do not respond as a desired node.
@@ -317,15 +317,15 @@ class TableDriver(Driver, Generic[R]):
                 if not pending:
                     break
             others = {}
-            for number, node, task in own:
+            for member_id, node, task in own:
                 report = await task
                 if (
                     main
                     and not isinstance(report, Unreachable)
-                    and report.id == number
+                    and report.id == member_id
                     and not self.is_foreign(report, main)
                 ):
-                    others[number] = node, report
+                    others[member_id] = node, report
             return reports, unreachable, others
         finally:
             unfinished = [task for task in reads.values() if task.cancel()]
@@ -347,7 +347,7 @@ class TableDriver(Driver, Generic[R]):
     async def _read_peer_connections(self, responding: Mapping[str, tuple[Node, R]]) -> dict[str, AbstractSet[str]]:
         """Read the peer connections of each member that reports them."""
         found = await asyncio.gather(*(self.read_connections(*one) for one in responding.values()))
-        return {number: peers for number, peers in zip(responding, found) if peers is not None}
+        return {member_id: peers for member_id, peers in zip(responding, found) if peers is not None}
 
     async def _apply_and_verify(self, action: Action, desired: Sequence[Node]) -> Outcome:
         """Apply and verify one action. An earlier stage may have outdated it."""
@@ -385,9 +385,9 @@ class TableDriver(Driver, Generic[R]):
         """Wait until all members that stay and respond show the change. Return the outcome if they do not."""
         name, is_removal = step.action.node, step.action.kind == PRUNE
         if step.member:
-            number = step.member.id
+            member_id = step.member.id
         elif name in self._responding:
-            number = self._responding[name][1].id
+            member_id = self._responding[name][1].id
         else:
             return None  # the cluster has only just given it an id, and the next observation finds it
         _via, requested_on = self._responding[str(step.action.observer)]
@@ -403,7 +403,7 @@ class TableDriver(Driver, Generic[R]):
 
         async def all_show_change() -> bool:
             answers = await asyncio.gather(*map(self._read_node, staying))
-            listing = [number in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
+            listing = [member_id in one.ids for one in answers if not isinstance(one, Unreachable) and one.members]
             return bool(listing) and is_removal not in listing
 
         if await poll_until(all_show_change, _PROPAGATION_TIMEOUT):

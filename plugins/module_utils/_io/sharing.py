@@ -9,13 +9,13 @@ from contextlib import contextmanager
 from typing import Any, Iterator, Optional, Protocol, TypeVar
 
 
-class Shareable(Protocol):
+class ThreadSafeResource(Protocol):
     """An object that threads can share: it is thread-safe, starts empty, and is created without arguments."""
 
     def close(self) -> None: ...
 
 
-T = TypeVar("T", bound=Shareable)
+T = TypeVar("T", bound=ThreadSafeResource)
 
 
 class _SharedInstances:

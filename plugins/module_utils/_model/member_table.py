@@ -111,7 +111,7 @@ class MemberTable:
     ``is_partitioned``: whether the cause of ``blocker`` is a partition.
     ``needs_replicas``: the members that still need replicas.
     ``joinable``: the responding nodes that would lose nothing by joining.
-    ``barred``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
+    ``unjoinable``: the nodes that cannot be brought into the cluster, each with a reason and an explanation.
     ``faults``: why the cluster tolerates fewer failures than its size suggests. They block no change.
     ``in_progress``: describes a change that the members report as unfinished, whether or not a run began it.
     ``shards``: set if the members are the primaries and replicas of shards. The primaries with slots are the voters.
@@ -132,7 +132,7 @@ class MemberTable:
     is_partitioned: bool = False
     needs_replicas: frozenset[str] = frozenset()
     joinable: frozenset[str] = frozenset()
-    barred: Mapping[str, tuple[Reason, str]] = field(default_factory=dict)
+    unjoinable: Mapping[str, tuple[Reason, str]] = field(default_factory=dict)
     faults: tuple[str, ...] = ()
     in_progress: str = ""
     shards: Optional[ShardMap] = None

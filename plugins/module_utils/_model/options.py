@@ -24,7 +24,7 @@ DURATION = "duration"
 """The option type for durations. Ansible sees a string, which is later parsed into seconds."""
 
 
-def any_value(option: str, value: Any) -> None:
+def accept_any_value(option: str, value: Any) -> None:
     """Accept any value. This is the default check of an option."""
 
 
@@ -45,7 +45,7 @@ class Option:
     no_log: bool = False
     options: Optional[Spec] = None
     may_be_empty: bool = False
-    check: Callable[[str, Any], object] = any_value
+    check: Callable[[str, Any], object] = accept_any_value
 
     @property
     def spec(self) -> dict[str, Any]:
@@ -105,16 +105,16 @@ def unchanged_config(config: dict[str, Any]) -> dict[str, Any]:
     return config
 
 
-def any_source(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
+def accept_any_source(config: Mapping[str, Any], strategy: str, options: StrategyOptions) -> None:
     """Accept any strategy. This is the default for a driver's ``check_source``."""
 
 
-def any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> Sequence[str]:
+def accept_any_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> Sequence[str]:
     """Accept any nodes without a warning. This is the default for a driver's ``check_nodes``."""
     return ()
 
 
-def overridden_ports(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> list[str]:
+def overridden_port_warnings(option: str, port: Optional[int], listed: Mapping[str, Optional[int]]) -> list[str]:
     """Return a warning if a port in ``driver_config`` overrides the ports in ``listed`` (keyed by node name)."""
     names = [name for name, own in listed.items() if port and own not in (None, port)]
     if not names:
@@ -125,7 +125,7 @@ def overridden_ports(option: str, port: Optional[int], listed: Mapping[str, Opti
     ]
 
 
-def never(config: Mapping[str, Any]) -> bool:
+def always_false(config: Mapping[str, Any]) -> bool:
     """Return False for any config."""
     return False
 
@@ -153,8 +153,8 @@ class StrategyOptions(Options):
     has_ttl: bool = False
     samples: bool = False
     lacks_not_ready: bool = False
-    has_cross_check: Callable[[Mapping[str, Any]], bool] = never
-    lists_full_names: Callable[[Mapping[str, Any]], bool] = never
+    has_cross_check: Callable[[Mapping[str, Any]], bool] = always_false
+    lists_full_names: Callable[[Mapping[str, Any]], bool] = always_false
     uses_kubernetes_api: bool = False
 
     @property
@@ -187,8 +187,8 @@ class DriverOptions(Options):
     other_driver: Optional[str] = None
     builtin_calls: Mapping[str, list[Any]] = field(default_factory=dict)
     keeps_table: bool = False
-    check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = any_source
-    check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = any_nodes
+    check_source: Callable[[Mapping[str, Any], str, StrategyOptions], None] = accept_any_source
+    check_nodes: Callable[[Mapping[str, Any], Sequence[Node]], Sequence[str]] = accept_any_nodes
 
 
 def check_known(option: str, value: Any, known: Collection[str]) -> None:

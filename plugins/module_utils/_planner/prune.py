@@ -322,7 +322,7 @@ def _refused_as_minority(
     is_replacement = (
         any(entry.state == RUNS for entry in listed)
         and not table.foreign_nodes
-        and not any(reason in (Reason.SPLIT, Reason.OTHER_CLUSTER) for reason, _detail in table.barred.values())
+        and not any(reason in (Reason.SPLIT, Reason.OTHER_CLUSTER) for reason, _detail in table.unjoinable.values())
         and 2 * (len(listed) + len(table.missing)) > len(table.voters)
     )
     detail = (

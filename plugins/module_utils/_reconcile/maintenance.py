@@ -189,7 +189,7 @@ class MaintenanceRun:
                     continue
                 if problem or not request.check_mode:
                     detail = f"{poll.name} has not handed over: {problem or 'the cluster does not show it yet'}"
-                    obstacles = self._unless_forced([Obstacle(Reason.CHANGING, detail)])
+                    obstacles = self._apply_force_option([Obstacle(Reason.CHANGING, detail)])
             self._obstacles = obstacles
             if not obstacles:
                 self._warnings += poll.rules.may_stop(poll.name).warnings
@@ -284,9 +284,9 @@ class MaintenanceRun:
         return name
 
     def _stop_obstacles(self, poll: _ClusterReading) -> list[Obstacle]:
-        return self._held_by_other_play(poll) + self._unless_forced(list(poll.rules.may_stop(poll.name).obstacles))
+        return self._held_by_other_play(poll) + self._apply_force_option(list(poll.rules.may_stop(poll.name).obstacles))
 
-    def _unless_forced(self, obstacles: list[Obstacle]) -> list[Obstacle]:
+    def _apply_force_option(self, obstacles: list[Obstacle]) -> list[Obstacle]:
         """Turn the obstacles into warnings if ``force`` is set. The maintenance of another member still blocks."""
         if not self._request.force:
             return obstacles
@@ -361,12 +361,12 @@ class MaintenanceRun:
         nodes, in_scope = poll.discovery.nodes, self._topology.policy.for_discovery(poll.discovery).in_scope
 
         def is_settled(observation: Observation) -> bool:
-            return not any(action.rejoin for action in self._actions_for(poll, observation))
+            return not any(action.rejoin for action in self._plan_link_actions(poll, observation))
 
         observation = poll.observation
         if not is_settled(observation):  # a mesh that is completing itself must not be torn by a rejoin
             observation = await self._driver.settle(nodes, in_scope, is_settled)
-        actions = self._actions_for(poll, observation)
+        actions = self._plan_link_actions(poll, observation)
         connects = tuple(action for action in actions if action.kind == CONNECT)
         if not connects:
             return ": ".join([why, *(action.detail for action in actions[:1])]) if why else ""
@@ -382,7 +382,7 @@ class MaintenanceRun:
         failures = [outcome.reason for outcome in outcomes.values() if not isinstance(outcome, Done)]
         return ": ".join([why or "it lacks links to other nodes", *failures[:1]])
 
-    def _actions_for(self, poll: _ClusterReading, observation: Observation) -> list[Action]:
+    def _plan_link_actions(self, poll: _ClusterReading, observation: Observation) -> list[Action]:
         """Return the planner's decisions on the links between this node and the nodes that respond."""
         gates = Gates(paused=self._state.pause.reason(), recent_connects=self._executor.recent_connects())
         planned = plan(poll.discovery, observation, self._topology.policy, self._driver.rules, gates=gates)

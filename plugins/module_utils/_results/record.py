@@ -386,7 +386,7 @@ class RunRecord:
     def _diff_result(self) -> Diff:
         after = self.observation
         if self._predicted and self._rules and not self._keeps_table:
-            after = self._rules.predict(self._predicted, after)
+            after = self._rules.predict_observation(self._predicted, after)
         return {
             "before_header": self._topology,
             "after_header": self._topology,
@@ -446,12 +446,12 @@ def _table_result(table: Optional[MemberTable]) -> Optional[TableResult]:
         "leader": table.leader,
         "quorum": table.quorum,
         "tolerance": table.tolerance,
-        "shards": _shards(table.shards) if table.shards else None,
+        "shards": _shard_results(table.shards) if table.shards else None,
         "members": [_member_result(entry, table) for entry in table.entries],
     }
 
 
-def _shards(shards: ShardMap) -> list[ShardResult]:
+def _shard_results(shards: ShardMap) -> list[ShardResult]:
     """Return the shards that have slots, in the order of their lowest slots."""
     found: list[ShardResult] = [
         {

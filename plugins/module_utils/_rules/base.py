@@ -13,7 +13,7 @@ The planner and the executor use the rules like this::
     rules.removals("app@10.0.0.3", leaving, observation, why)  # the calls that remove one member
     rules.stages(actions)                                      # the actions in execution order
     rules.guard(stage, observation)                            # the actions to cancel just before a stage
-    rules.predict(plan, observation)                           # the views after the plan
+    rules.predict_observation(plan, observation)                           # the views after the plan
 """
 
 from __future__ import annotations
@@ -94,8 +94,8 @@ class Rules:
     keeps_table: ClassVar[bool] = False
     """Whether the cluster keeps a member table, where a request that got no response may still take effect later."""
 
-    def is_settled(self, asked: str, observation: Observation) -> bool:
-        """Return True if a change that was sent to the member ``asked``, without a response, can no longer happen."""
+    def is_settled(self, called_member: str, observation: Observation) -> bool:
+        """Return True if an unanswered change that was sent to ``called_member`` can no longer happen."""
         return True
 
     def additions(
@@ -161,7 +161,7 @@ class Rules:
         """
         return {}
 
-    def predict(self, plan: Plan, observation: Observation) -> Observation:
+    def predict_observation(self, plan: Plan, observation: Observation) -> Observation:
         """Return the views of the remaining members as they would be if the whole plan succeeded."""
         gone = frozenset(action.node for action in plan.prunes)
         staying = {name: view for name, view in observation.views.items() if name not in gone}

@@ -79,7 +79,7 @@ def listed_in_maintenance(state: State, now: float) -> frozenset[str]:
 
 def holder_of(pid: int) -> str:
     """Return a text that identifies a process on this host, even after its id is used again."""
-    return f"{pid}:{_start_time(pid)}@{socket.gethostname()}"
+    return f"{pid}:{_process_start_time(pid)}@{socket.gethostname()}"
 
 
 def running_process(holder: str) -> Optional[int]:
@@ -94,7 +94,7 @@ def running_process(holder: str) -> Optional[int]:
     return int(pid)
 
 
-def _start_time(pid: int) -> str:
+def _process_start_time(pid: int) -> str:
     """Return when a process started, in clock ticks. It is empty for a zombie, and on systems without /proc."""
     try:
         with open(f"/proc/{pid}/stat", "rb") as file:

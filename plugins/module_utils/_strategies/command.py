@@ -14,7 +14,7 @@ from .._io.process import MAX_OUTPUT_BYTES
 from .._model.errors import DiscoveryError, OptionError
 from .._model.nodes import Discovery
 from .._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
-from .common.listed_nodes import discovery_of
+from .common.listed_nodes import discovery_from_entries
 from .common.programs import path_in, run_program, safe_line
 
 _LIST_EXAMPLE = "[./nodes.sh, --json]"
@@ -59,11 +59,11 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     message = safe_line(done.stderr.decode(errors="replace"))
     if done.failure:
         raise DiscoveryError(f"{label} {done.failure}" + (f": {message}" if message else ""))
-    entries = _parse(label, done.stdout)
+    entries = _parse_output(label, done.stdout)
     # A script that ignores the failure of one of its steps exits with 0, and only that step's message shows it.
     doubt = f"{label} wrote to standard error, so its list may be incomplete: {message}. Fix or silence the message"
     labelled = ((f"entry {number} of the output", entry) for number, entry in enumerate(entries, 1))
-    return discovery_of(labelled, config, [doubt] if done.stderr.strip() else [])
+    return discovery_from_entries(labelled, config, [doubt] if done.stderr.strip() else [])
 
 
 def _find_program(config: Mapping[str, Any], program: str) -> str:
@@ -83,12 +83,12 @@ def _find_program(config: Mapping[str, Any], program: str) -> str:
     raise DiscoveryError(f"config.argv[0]: {problem}")
 
 
-def _parse(label: str, output: bytes) -> list[Any]:
+def _parse_output(label: str, output: bytes) -> list[Any]:
     """Parse the output. Messages do not quote it, since the wrong command may have printed a secret."""
     if not output.strip():
         raise DiscoveryError(f"{label} printed nothing. It must print a JSON list, which is [] if there are no nodes")
     try:
-        entries = json.loads(output, object_pairs_hook=_without_repeated_keys, parse_constant=_reject_constant)
+        entries = json.loads(output, object_pairs_hook=_without_repeated_keys, parse_constant=_reject_json_constant)
     except json.JSONDecodeError as error:
         raise DiscoveryError(f"{label} printed invalid or incomplete JSON: {error}") from None
     except UnicodeDecodeError:
@@ -107,5 +107,5 @@ def _without_repeated_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     return found
 
 
-def _reject_constant(constant: str) -> NoReturn:
+def _reject_json_constant(constant: str) -> NoReturn:
     raise ValueError(f"{constant} is not a JSON value")

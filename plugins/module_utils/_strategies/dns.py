@@ -51,7 +51,7 @@ def discovery_from_records(config: Mapping[str, Any], result: QueryResult) -> Di
     """Turn the A and AAAA records of a query into a discovery."""
     addresses = [address for answer in result.answers.values() for address in answer.records]
     nodes, left_out = nodes_from_addresses(config["node_basename"], addresses, partial(_nat64_prefixes, config, result))
-    return result.discovery(nodes, left_out)
+    return result.build_discovery(nodes, left_out)
 
 
 def nodes_from_addresses(

@@ -43,14 +43,14 @@ def discover_targets(config: Mapping[str, Any], attempt: int, option: str, query
     """Query the SRV records of a name and return the discovery. ``option`` is the option to name in messages."""
     result = query_records(config, attempt, option, query, ["SRV"])
     if "SRV" not in result.answers:
-        return result.discovery([])
+        return result.build_discovery([])
     service, answer = service_from_dns_name(query), result.answers["SRV"]
     if service and any(normalize_host(record.target) == service for record in answer.records):
         return Discovery.failed([f"{option}: {not_headless_message(service)}"])
     nodes, left_out = nodes_from_srv_records(
         config["node_basename"], answer, several_ports=service is not None, query=query
     )
-    return result.discovery(nodes, left_out)
+    return result.build_discovery(nodes, left_out)
 
 
 def nodes_from_srv_records(

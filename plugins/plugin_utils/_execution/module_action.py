@@ -109,17 +109,20 @@ class ModuleAction(ActionBase):
         """
         task_args = dict(self._task.args)
 
-        def from_variables(options: list[str]) -> dict[str, Any]:
+        def options_from_host_variables(options: list[str]) -> dict[str, Any]:
             host = variables.get("inventory_hostname", "")
             return arguments_from(host, variables, options, lambda name: self._templar.template(variables[name]))
 
         if variables.get("ansible_role_name") == _ROLE:
-            merged = {**task_args, **from_variables(list(self.command.spec))}
-            return {**merged, **source_params({**merged, **from_variables(["list_nodes_tasks"])})}
+            merged = {**task_args, **options_from_host_variables(list(self.command.spec))}
+            return {**merged, **source_params({**merged, **options_from_host_variables(["list_nodes_tasks"])})}
         is_topology = "topology_strategy" in variables or "topologies" in variables.get("group_names", ())
         if "strategy" in task_args or not is_topology:
             return task_args
-        return {**from_variables([option for option in self.command.spec if option not in task_args]), **task_args}
+        return {
+            **options_from_host_variables([option for option in self.command.spec if option not in task_args]),
+            **task_args,
+        }
 
     @property
     def _is_local(self) -> bool:

@@ -27,12 +27,12 @@ def is_cluster_file(path: str) -> bool:
         return False
     if text.startswith("$ANSIBLE_VAULT"):
         return stem.endswith("cluster")
-    content = content_of(text) if PLUGIN in text else None
+    content = parse_inventory_text(text) if PLUGIN in text else None
     return isinstance(content, dict) and content.get("plugin") == PLUGIN
 
 
 @lru_cache(maxsize=8)
-def content_of(text: str) -> Any:
+def parse_inventory_text(text: str) -> Any:
     """Parse the text of an inventory file, or return None if it is not valid YAML.
 
     Ansible's own loader takes ten times as long. The result is cached when the inventory plugin parses the file, so

@@ -34,7 +34,7 @@ class ReportFile:
         :raises OSError: the file cannot be written. An existing file is left intact.
         """
         path = Path(os.path.realpath(self.path))
-        before, mode = _read(path)
+        before, mode = _read_existing_file(path)
         changed = (
             before is None or mode != self.mode or self.without_timestamps(before) != self.without_timestamps(self.text)
         )
@@ -56,7 +56,7 @@ class ReportFile:
             raise
 
 
-def _read(path: Path) -> tuple[str | None, int]:
+def _read_existing_file(path: Path) -> tuple[str | None, int]:
     """Return the file's text and mode, or ``(None, 0)`` if it does not exist.
 
     :raises OSError: the file exists but cannot be read.

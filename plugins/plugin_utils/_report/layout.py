@@ -39,7 +39,7 @@ class IslandShape:
 
 
 @dataclass(frozen=True)
-class Layout:
+class GraphLayout:
     """The geometry of a graph. ``apart`` holds the nodes in no island, in a box from ``apart_top`` down."""
 
     width: float
@@ -49,7 +49,7 @@ class Layout:
     apart_top: float = 0.0
 
 
-def lay_out_graph(sizes: Sequence[int], apart: int) -> Layout:
+def lay_out_graph(sizes: Sequence[int], apart: int) -> GraphLayout:
     """Lay out the islands in rows, and the remaining nodes in a grid below them.
 
     :param sizes: the number of nodes in each island, at least one each.
@@ -67,7 +67,7 @@ def lay_out_graph(sizes: Sequence[int], apart: int) -> Layout:
         top += 2 * max(_hull_radius(ring) for ring in row) + _LABEL_HEIGHT + _GAP
     points = tuple(_grid_points(apart, columns, (width - apart_width) / 2 + _MARGIN, top + _LABEL_HEIGHT + _MARGIN))
     bottom = points[-1].y + NODE_RADIUS + _MARGIN if points else top - _GAP
-    return Layout(width, bottom + _MARGIN, tuple(islands), points, top)
+    return GraphLayout(width, bottom + _MARGIN, tuple(islands), points, top)
 
 
 @dataclass(frozen=True)

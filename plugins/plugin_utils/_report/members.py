@@ -15,7 +15,7 @@ from ...module_utils._results.diagram import STATE_WORDS
 from .markup import format_time
 from .slot_bar import shard_letter
 from .topology_result import Member, MemberList, TopologyResult
-from .words import BAD, GOOD, NOTICE, WARN, count
+from .words import BAD, GOOD, NOTICE, WARN, format_count
 
 NAME, ID, ROLE, STATE, ENDPOINT, TERM, INDEX, NOTE = "Name", "ID", "Role", "State", "Endpoint", "Term", "Index", "Note"
 _HEADINGS = (
@@ -111,7 +111,11 @@ def _member_notes(member: Member, result: TopologyResult) -> Iterator[str]:
 def _describe_held_data(member: Member) -> str:
     if member.holds is None:
         return ""
-    held = (count(number, kind.replace("_", " ").removesuffix("s")) for kind, number in member.holds.items() if number)
+    held = (
+        format_count(number, kind.replace("_", " ").removesuffix("s"))
+        for kind, number in member.holds.items()
+        if number
+    )
     return ", ".join(held) or "nothing"
 
 

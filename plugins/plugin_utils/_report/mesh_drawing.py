@@ -10,10 +10,10 @@ from itertools import combinations
 
 from markupsafe import Markup
 
-from .layout import NODE_RADIUS, Layout, Point, lay_out_graph
+from .layout import NODE_RADIUS, GraphLayout, Point, lay_out_graph
 from .markup import element
 from .topology_result import BOTH, NONE, ONE_END, TopologyResult
-from .words import count
+from .words import format_count
 
 MAX_NODES = 40
 """Above this number of nodes, the matrix is easier to read than the graph."""
@@ -48,10 +48,12 @@ def draw_graph(result: TopologyResult) -> Markup:
 
 def graph_alt_text(result: TopologyResult) -> str:
     """Return the graph's alternative text for screen readers. The node list beside the graph has the details."""
-    parts = [f"island {number}: {count(island, 'node')}" for number, island in enumerate(result.islands, start=1)]
+    parts = [
+        f"island {number}: {format_count(island, 'node')}" for number, island in enumerate(result.islands, start=1)
+    ]
     if result.outside_islands:
-        parts.append(f"{count(result.outside_islands, 'node')} in no island")
-    return f"The mesh of {count(result.ordered_nodes, 'node')}. {'; '.join(parts)}."
+        parts.append(f"{format_count(result.outside_islands, 'node')} in no island")
+    return f"The mesh of {format_count(result.ordered_nodes, 'node')}. {'; '.join(parts)}."
 
 
 def link_states_in_islands(result: TopologyResult) -> frozenset[str]:
@@ -64,14 +66,14 @@ def can_draw_missing_links(result: TopologyResult) -> bool:
     return len(_links_by_state(result)[NONE]) <= _MAX_MISSING_LINKS
 
 
-def _node_positions(result: TopologyResult, plan: Layout) -> dict[str, Point]:
+def _node_positions(result: TopologyResult, plan: GraphLayout) -> dict[str, Point]:
     points = {
         name: point for names, island in zip(result.islands, plan.islands) for name, point in zip(names, island.nodes)
     }
     return {**points, **dict(zip(result.outside_islands, plan.apart))}
 
 
-def _draw_island_outlines(plan: Layout) -> Markup:
+def _draw_island_outlines(plan: GraphLayout) -> Markup:
     hulls = []
     for number, island in enumerate(plan.islands, start=1):
         x, y = _svg_number(island.centre.x), _svg_number(island.centre.y)
@@ -81,7 +83,7 @@ def _draw_island_outlines(plan: Layout) -> Markup:
     return element("g", *hulls)
 
 
-def _draw_island_labels(plan: Layout) -> Markup:
+def _draw_island_labels(plan: GraphLayout) -> Markup:
     """Return the island labels. They are drawn over the links, with an outline that keeps them readable."""
     labels = [(f"island {number}", island.label) for number, island in enumerate(plan.islands, start=1)]
     if plan.apart:

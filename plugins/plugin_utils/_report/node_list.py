@@ -12,7 +12,7 @@ from ...module_utils._model.reasons import Reason
 from . import mesh_drawing as graph
 from .markup import format_time, truncate
 from .topology_result import ONE_END, TopologyResult
-from .words import count
+from .words import format_count
 
 _MAX_EXPANDED = 14
 """A larger island is collapsed. Its nodes that have remarks are listed again in a separate group."""
@@ -53,7 +53,7 @@ def node_groups(result: TopologyResult) -> Iterator[NodeGroup]:
         collapsed += names if is_folded else ()
     with_remarks = [name for name in collapsed if remarks.of(name)]
     if with_remarks:
-        title = f"With remarks · {count(with_remarks, 'node')}"
+        title = f"With remarks · {format_count(with_remarks, 'node')}"
         shown = [remarks.row(name) for name in with_remarks[:_MAX_WITH_REMARKS]]
         yield NodeGroup(title, shown, omitted=len(with_remarks) - len(shown))
 
@@ -63,13 +63,13 @@ def _island_groups(result: TopologyResult) -> Iterator[tuple[str, Sequence[str]]
     large = [island for island in result.islands if len(island) > 1]
     alone = [name for island in result.islands[len(large) :] for name in island]
     for number, island in enumerate(large, start=1):
-        yield f"Island {number} · {count(island, 'node')}", island
+        yield f"Island {number} · {format_count(island, 'node')}", island
     if len(alone) == 1:
         yield f"Island {len(result.islands)} · 1 node", alone
     elif alone:
         yield f"Islands {len(large) + 1} to {len(result.islands)} · 1 node each", alone
     if result.outside_islands:
-        yield f"In no island · {count(result.outside_islands, 'node')}", result.outside_islands
+        yield f"In no island · {format_count(result.outside_islands, 'node')}", result.outside_islands
 
 
 class _NodeRemarks:

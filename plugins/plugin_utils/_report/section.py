@@ -22,7 +22,7 @@ from .members import MemberRow, member_rows, used_headings
 from .node_list import NodeGroup, node_groups
 from .slot_bar import shard_letter, slot_runs
 from .topology_result import ActionRow, EventRow, MemberList, TopologyResult
-from .words import Status, count, describe_quorum, describe_reason, past_tense_verb, status_of, summarize_cluster
+from .words import Status, describe_quorum, describe_reason, format_count, past_tense_verb, status_of, summarize_cluster
 
 _COLOURS = 6
 _MAX_ROWS = 100
@@ -156,7 +156,7 @@ def _numeric_figure(name: str, number: int, is_wrong: bool = False) -> HeadlineF
 def _build_mesh_drawing(result: TopologyResult) -> MeshDrawing:
     small = len(result.ordered_nodes) <= graph.MAX_NODES
     return MeshDrawing(
-        size=count(result.ordered_nodes, "node"),
+        size=format_count(result.ordered_nodes, "node"),
         is_graph=small,
         picture=graph.draw_graph(result) if small else draw_matrix(result),
         legend=list(legend_items(result, small)),

@@ -65,7 +65,7 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
     if status == STATUSES[Verdict.NO_NODE_ANSWERS]:
         return f"No node answers ({len(result.desired)} desired). {_describe_unreachable(result, with_causes)}".rstrip()
     if status == STATUSES[Verdict.EMPTY]:
-        known = f"{count(result.members, 'member')} known" if result.members else "no member could be queried"
+        known = f"{format_count(result.members, 'member')} known" if result.members else "no member could be queried"
         return f"The source lists no nodes; {known}."
     shape = describe_quorum(result, result.table).label if result.table else _membership_summary(result)
     faults = (f"{label}: {result.abbreviate(names)}." for label, names in _describe_faults(result) if names)
@@ -76,7 +76,7 @@ def summarize_cluster(result: TopologyResult, with_causes: bool = True) -> str:
 def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     """Describe the quorum of a member table. The level is WARN if the cluster cannot tolerate another failure."""
     has_leader = not table.is_sharded and all(member.role != Role.MEMBER for member in table.members)
-    running = f"{table.running} of {count(table.voters, 'voter' if has_leader else 'member')} running"
+    running = f"{table.running} of {format_count(table.voters, 'voter' if has_leader else 'member')} running"
     if table.is_sharded:
         running = f"{coverage(table)}, {table.running} of {len(table.voters)} primaries running"
     if table.is_sharded and not table.shards:
@@ -90,7 +90,7 @@ def describe_quorum(result: TopologyResult, table: MemberList) -> Status:
     elif table.tolerance == 0:
         level, outlook = WARN, "no further failure is tolerated"
     else:
-        level, outlook = GOOD, f"{count(table.tolerance, 'failure')} tolerated"
+        level, outlook = GOOD, f"{format_count(table.tolerance, 'failure')} tolerated"
     leader = f", leader {result.display_name(table.leader)}" if table.leader else ""
     return Status(0, level, f"{running}{leader}, quorum {table.quorum}: {outlook}")
 
@@ -133,8 +133,8 @@ def _describe_unreachable(result: TopologyResult, with_causes: bool) -> str:
 def _membership_summary(result: TopologyResult) -> str:
     if result.keeps_table:
         return "The member list is unknown"
-    members = count(result.members, "member")
-    missing = f", {count(result.missing_links, 'missing link')}" if result.missing_links else ""
+    members = format_count(result.members, "member")
+    missing = f", {format_count(result.missing_links, 'missing link')}" if result.missing_links else ""
     if len(result.islands) > 1:
         sizes = ", ".join(str(len(island)) for island in result.islands[:8])
         more = ", …" if len(result.islands) > 8 else ""
@@ -150,7 +150,7 @@ def past_tense_verb(row: ActionRow, would: bool = False) -> str:
     return f"began to {row.verb.infinitive}" if row.detail == UNDER_WAY else row.verb.past
 
 
-def count(items: Sized | int, singular: str) -> str:
+def format_count(items: Sized | int, singular: str) -> str:
     number = items if isinstance(items, int) else len(items)
     return f"{number:,} {singular}{'' if number == 1 else 's'}"
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...module_utils._config.values import list_of
-from .._inventory.raw_text import VaultEncrypted, content_of, is_cluster_file
+from .._inventory.raw_text import VaultEncrypted, is_cluster_file, parse_inventory_text
 from .._inventory.source_options import PluginError
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*")
@@ -55,7 +55,7 @@ def source_files(cluster_files: Mapping[str, str], secret_names: Collection[str]
     for path, text in cluster_files.items():
         for topology, strategy, config in _topologies_with_files(text):
             try:
-                for option, file in _needed(Path(path).parent, strategy, config):
+                for option, file in _needed_files(Path(path).parent, strategy, config):
                     if not isinstance(file, Path):
                         found.expected.append(file)
                     elif file.name in taken or not file.samefile(found.copied.setdefault(file.name, str(file))):
@@ -78,7 +78,7 @@ def check_no_plain_secret(name: str, text: str) -> None:
 
 def _topologies_with_files(text: str) -> Iterator[tuple[str, str, Mapping[str, Any]]]:
     """Yield the name, strategy and config of each topology that reads files. The run reports invalid topologies."""
-    content = content_of(text)
+    content = parse_inventory_text(text)
     topologies = content.get("topologies") if isinstance(content, Mapping) else None
     for name, options in topologies.items() if isinstance(topologies, Mapping) else ():
         if isinstance(options, Mapping) and options.get("strategy") in ("inventory", "command"):
@@ -86,7 +86,7 @@ def _topologies_with_files(text: str) -> Iterator[tuple[str, str, Mapping[str, A
             yield name, options["strategy"], config if isinstance(config, Mapping) else {"directory": config}
 
 
-def _needed(directory: Path, strategy: str, config: Mapping[str, Any]) -> Iterator[tuple[str, Path | str]]:
+def _needed_files(directory: Path, strategy: str, config: Mapping[str, Any]) -> Iterator[tuple[str, Path | str]]:
     """Yield each option with its file: a ``Path`` to install, or a string with an absolute path on the target."""
     base = config.get("directory")
     if base is not None and not str(base).startswith("/"):
@@ -108,16 +108,18 @@ def _needed(directory: Path, strategy: str, config: Mapping[str, Any]) -> Iterat
             if is_path and not _is_template(path):
                 yield option, path
         elif is_path:
-            yield option, _installable(option, directory, word, is_program=strategy == "command")
+            yield option, _installable_file(option, directory, word, is_program=strategy == "command")
             if variables := [name for name in ("group_vars", "host_vars") if (directory / name).is_dir()]:
                 raise PluginError(
                     f"{option}: {word} would be installed without the {variables[0]} beside it. {_ADVICE}"
                 )
         elif index and os.path.isfile(directory / word):
-            yield option, _installable(option, directory, word, is_argument=True)
+            yield option, _installable_file(option, directory, word, is_argument=True)
 
 
-def _installable(option: str, directory: Path, word: str, is_program: bool = False, is_argument: bool = False) -> Path:
+def _installable_file(
+    option: str, directory: Path, word: str, is_program: bool = False, is_argument: bool = False
+) -> Path:
     """Return the file that a relative path names.
 
     :raises PluginError: the file would not work in the schedule's directory.

@@ -78,7 +78,7 @@ class SimulatedEtcd(SimulatedTable):
         monkeypatch.setattr(http.client, "HTTPConnection", lambda host, *_more, **_options: _Connection(self, host))
         monkeypatch.setattr(socket, "getaddrinfo", self._getaddrinfo)
         monkeypatch.setattr(threads, "start_daemon_thread", _without_thread)
-        monkeypatch.setattr(connection, "Worker", _InlineWorker)
+        monkeypatch.setattr(connection, "WorkerThread", _InlineWorker)
 
     def listed_nodes(self) -> list[Node]:
         return [Node(server.host, server.host) for server in self.listed]

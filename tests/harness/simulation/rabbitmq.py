@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import driver
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import Layout
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import ClusterGrouping
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     Definition,
     RabbitView,
@@ -221,7 +221,7 @@ class SimulatedRabbitMQ(SimulatedTable):
     async def is_gone(self, _member: RabbitView, node: str) -> bool:
         return not self.brokers[node].is_running and not self.brokers[node].is_gone
 
-    async def make(self, action: Action, _layout: Layout) -> Outcome:
+    async def make(self, action: Action, _layout: ClusterGrouping) -> Outcome:
         broker, had_quorum = self.brokers[action.node], self.has_quorum()
         if self.brokers[str(action.observer)].members is not self.members:
             raise AssertionError(f"a second cluster was created on {action.observer}")

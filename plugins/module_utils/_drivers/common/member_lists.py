@@ -160,13 +160,13 @@ class ClusterSnapshot(Generic[R]):
         return {node: name for node, name in member_names.items() if node not in self.names.values()}
 
     @cached_property
-    def unreached(self) -> frozenset[str]:
+    def cut_off_ids(self) -> frozenset[str]:
         """The ids of the members that responded, but that have no quorum or that no other voter is connected to.
 
         A member with a stale peer URL still votes, over the connections that it opens itself. It cannot be sent a
         snapshot, so it falls behind for good once it needs one.
         """
-        proven = {number for number, report in self.responding.items() if report.proven}
+        proven = {member_id for member_id, report in self.responding.items() if report.proven}
         member_ids = set()
         for member in self.main.members if proven else ():
             reporters = (proven & self.connected.keys()) - {member.id}
@@ -208,7 +208,7 @@ class ClusterSnapshot(Generic[R]):
         views = {}
         for report in self.responding.values():
             name = self.names[report.id]
-            peers = frozenset(self.names.get(number, number) for number in report.ids) - {name}
+            peers = frozenset(self.names.get(member_id, member_id) for member_id in report.ids) - {name}
             if report.members:
                 views[name] = View(name, peers, down=peers & down)
         return views
@@ -223,7 +223,7 @@ class ClusterSnapshot(Generic[R]):
             member.voter,
             self._possible_desired_node(member, desired),
             lost=member.id in self.lost,
-            peer_problem="the other members cannot reach it" if member.id in self.unreached else "",
+            peer_problem="the other members cannot reach it" if member.id in self.cut_off_ids else "",
         )
 
     def _member_state(self, member: Member) -> str:
@@ -236,9 +236,11 @@ class ClusterSnapshot(Generic[R]):
             return UNSTARTED
         voters = {one.id for one in self.main.members if one.voter}
         # A voter without any connection may itself be cut off, unless it has a quorum, as the only voter does.
-        proven = {number for number, one in self.responding.items() if one.proven}
-        credible = {number for number, peers in self.connected.items() if peers - {number} or number in proven}
-        lost_by = [number for number in credible & voters if member.id not in self.connected[number]]
+        proven = {member_id for member_id, one in self.responding.items() if one.proven}
+        credible = {
+            member_id for member_id, peers in self.connected.items() if peers - {member_id} or member_id in proven
+        }
+        lost_by = [member_id for member_id in credible & voters if member.id not in self.connected[member_id]]
         return DEAD if 2 * len(lost_by) > len(voters) else SILENT
 
     def _possible_desired_node(self, member: Member, desired: AbstractSet[str]) -> Optional[str]:

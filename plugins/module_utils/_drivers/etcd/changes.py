@@ -15,10 +15,10 @@ from ..common.member_lists import Member
 from ..common.polling import poll_until
 from ..table_driver import Retry, Step
 from .connection import NotConnected
-from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, Gateway, NoQuorum, Refused
-from .layout import Layout, start_advice
+from .gateway import FOR_LEARNER, NOT_FOUND, UNAVAILABLE, EtcdRefusedError, Gateway, NoQuorumError
+from .layout import MemberAddressing, format_start_advice
 from .members import EtcdMembers
-from .replies import Status, id_to_decimal, list_in
+from .replies import Status, id_to_decimal, parse_member_list
 
 _FIRST_POLL, _LAST_POLL = 0.01, 0.5
 _STALLED = 8.0
@@ -30,22 +30,22 @@ _NOTHING_DONE_TEXTS = ("unhealthy cluster", "no leader", FOR_LEARNER, "not enoug
 _LEARNER_BEHIND_TEXT = "in sync with leader"
 
 
-async def add(members: EtcdMembers, step: Step, layout: Layout) -> Outcome:
+async def add_learner(members: EtcdMembers, step: Step, layout: MemberAddressing) -> Outcome:
     """Add a node as a learner, so that the quorum does not depend on whether it ever starts."""
     try:
         urls = layout.peer_urls(step.node)
     except ValueError as error:
         return Failed(str(error))
     reply = await members.gateway(step.via).call("cluster/member/add", members.seconds, peerURLs=urls, isLearner=True)
-    listed = list_in(reply)
+    listed = parse_member_list(reply)
     added = next((member for member in listed if set(member.peers) == set(urls)), None)
     if not added:
         return Unknown("etcd accepted the request, but its reply does not list the new member")
-    advice = start_advice(added, layout.start_options(added, listed, step.action.node, step.node))
+    advice = format_start_advice(added, layout.start_options(added, listed, step.action.node, step.node))
     return Pending(advice, "it is registered as a learner and has not started", is_change=True)
 
 
-async def promote(members: EtcdMembers, step: Step, learner: Member, seconds: float) -> Outcome:
+async def promote_learner(members: EtcdMembers, step: Step, learner: Member, seconds: float) -> Outcome:
     """Promote a learner, and wait for up to ``seconds`` for it to catch up.
 
     etcd accepts a learner that has 90 % of the log, even one that has just been cut off. So the learner must first show
@@ -104,7 +104,7 @@ async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
     """Remove a member. If it is running, its process exits."""
     try:
         await members.gateway(step.via).call("cluster/member/remove", members.seconds, ID=id_to_decimal(member.id))
-    except Refused as refused:
+    except EtcdRefusedError as refused:
         if refused.code != NOT_FOUND:
             raise
     return Done()
@@ -112,16 +112,16 @@ async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
 
 async def transfer_leadership(members: EtcdMembers, step: Step, successor: str) -> None:
     """Make the member with the id ``successor`` the leader, if possible. An election would take a second longer."""
-    with contextlib.suppress(UnreachableError, Refused):
+    with contextlib.suppress(UnreachableError, EtcdRefusedError):
         gateway = members.gateway(step.node)
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor))
 
 
-def classify(error: Exception) -> Union[Failed, Retry, Unknown]:
+def classify_error(error: Exception) -> Union[Failed, Retry, Unknown]:
     """Classify the error of a change. A request that got no reply may still be carried out."""
-    if isinstance(error, (NotConnected, NoQuorum)):
+    if isinstance(error, (NotConnected, NoQuorumError)):
         return Failed(error.reason)
-    if not isinstance(error, Refused):
+    if not isinstance(error, EtcdRefusedError):
         return Unknown(str(error))
     if error.code not in _NOTHING_DONE_CODES and not any(text in str(error) for text in _NOTHING_DONE_TEXTS):
         return Unknown(f"etcd did not report the outcome: {error}")
@@ -133,7 +133,7 @@ def classify(error: Exception) -> Union[Failed, Retry, Unknown]:
 async def _status_or_none(gateway: Gateway, seconds: float) -> Optional[Status]:
     try:
         return await gateway.status(seconds)
-    except (UnreachableError, Refused, ValueError, KeyError):
+    except (UnreachableError, EtcdRefusedError, ValueError, KeyError):
         return None
 
 
@@ -141,7 +141,7 @@ async def _try_promote(via: Gateway, learner: Member, seconds: float) -> bool:
     """Request the promotion. Return False if etcd refuses because the learner is behind."""
     try:
         await via.call("cluster/member/promote", seconds, ID=id_to_decimal(learner.id))
-    except Refused as refused:
+    except EtcdRefusedError as refused:
         if _LEARNER_BEHIND_TEXT not in str(refused):
             raise
         return False

@@ -50,18 +50,18 @@ class ClosedWithoutReply(NoAnswer):
     """The port accepted the connection and closed it without an HTTP reply, as a TLS port or a gRPC-only port does."""
 
 
-class Worker:
+class WorkerThread:
     """A daemon thread that runs jobs in order. A new thread for each request would cost as much as the request."""
 
     def __init__(self) -> None:
         self._jobs: queue.SimpleQueue[Optional[Callable[[], None]]] = queue.SimpleQueue()
-        threading.Thread(target=self._run, daemon=True).start()
+        threading.Thread(target=self._run_jobs, daemon=True).start()
 
     def submit(self, job: Optional[Callable[[], None]]) -> None:
         """Queue a job. None ends the thread."""
         self._jobs.put(job)
 
-    def _run(self) -> None:
+    def _run_jobs(self) -> None:
         for job in iter(self._jobs.get, None):
             job()
 
@@ -78,7 +78,7 @@ class Connection:
         self.names = names
         self._tls = tls
         self._http: Optional[http.client.HTTPConnection] = None
-        self._worker: Optional[Worker] = None
+        self._worker: Optional[WorkerThread] = None
 
     async def request(
         self, path: str, body: Optional[bytes], headers: Mapping[str, str], seconds: float
@@ -87,7 +87,9 @@ class Connection:
 
         :raises UnreachableError: see :class:`NotConnected` and :class:`NoAnswer`.
         """
-        return await self._exchange(lambda client: self._read_reply(client, path, body, headers), seconds, seconds)
+        return await self._send_and_receive(
+            lambda client: self._read_reply(client, path, body, headers), seconds, seconds
+        )
 
     async def stream(
         self, path: str, headers: Mapping[str, str], seconds: float, take: Callable[[bytes], None]
@@ -101,7 +103,7 @@ class Connection:
                     take(line)
 
         with contextlib.closing(self):
-            await self._exchange(read_lines, seconds, _IDLE_TIMEOUT)
+            await self._send_and_receive(read_lines, seconds, _IDLE_TIMEOUT)
 
     def close(self) -> None:
         """Close the connection, and wake and end its thread."""
@@ -114,18 +116,20 @@ class Connection:
             worker.submit(client.close)
             worker.submit(None)
 
-    async def _exchange(self, work: Callable[[http.client.HTTPConnection], T], seconds: float, idle: float) -> T:
+    async def _send_and_receive(
+        self, work: Callable[[http.client.HTTPConnection], T], seconds: float, idle: float
+    ) -> T:
         deadline = asyncio.get_running_loop().time() + seconds
-        is_connected = bool(self._http and self._http.sock and not _is_closed(self._http.sock))
+        is_connected = bool(self._http and self._http.sock and not _is_closed_by_peer(self._http.sock))
         try:
             if not self._http or not is_connected:
                 # A separate step, so that it is certain whether the request may have been sent.
                 client = self._open(idle)
-                await self._in_thread(lambda: self._connect(client), deadline)
+                await self._run_in_thread(lambda: self._connect(client), deadline)
                 is_connected = True
             else:
                 client = self._http
-            return await self._in_thread(lambda: self._with_errors(work, client, idle), deadline)
+            return await self._run_in_thread(lambda: self._call_translating_errors(work, client, idle), deadline)
         except BaseException as error:
             self.close()  # a late reply must not be taken for the reply to the next request
             if isinstance(error, socket.timeout):
@@ -140,10 +144,10 @@ class Connection:
         else:
             self._http = http.client.HTTPConnection(self.host, self.port, timeout=timeout)
         self._http.auto_open = 0  # only _connect checks the certificate
-        self._worker = Worker()
+        self._worker = WorkerThread()
         return self._http
 
-    async def _in_thread(self, function: Callable[[], T], deadline: float) -> T:
+    async def _run_in_thread(self, function: Callable[[], T], deadline: float) -> T:
         """Run a function in the connection's thread.
 
         :raises socket.timeout: the deadline passed first.
@@ -179,7 +183,7 @@ class Connection:
             raise
         except (OSError, UnicodeError) as error:
             kind = ConnectionRefused if isinstance(error, ConnectionRefusedError) else NotConnected
-            raise kind(f"{self}: {_explain(error)}") from None
+            raise kind(f"{self}: {_describe_error(error)}") from None
         if self._tls and self._tls.check_hostname and isinstance(client.sock, ssl.SSLSocket):
             valid_for, hosts = (
                 certificate_hosts(client.sock.getpeercert() or {}),
@@ -189,7 +193,7 @@ class Connection:
                 problem = f"it is valid for {', '.join(valid_for[:5]) or 'no host'}, and not for {' or '.join(hosts)}"
                 raise NotConnected(f"{self}: its certificate is not accepted: {problem} (driver_config.tls)")
 
-    def _with_errors(
+    def _call_translating_errors(
         self, work: Callable[[http.client.HTTPConnection], T], client: http.client.HTTPConnection, timeout: float
     ) -> T:
         """Do the work, and translate the errors of the socket and of HTTP."""
@@ -201,9 +205,9 @@ class Connection:
         except socket.timeout:
             raise
         except (OSError, http.client.HTTPException) as error:
-            alert = _tls_alert(sock)
+            alert = _read_tls_alert(sock)
             if alert or not _is_hang_up(error):
-                raise NoAnswer(f"the request to {self} failed: {_explain(alert or error)}") from None
+                raise NoAnswer(f"the request to {self} failed: {_describe_error(alert or error)}") from None
             tls = "" if self._tls else "If it serves https, set driver_config.tls. "
             raise ClosedWithoutReply(
                 f"{self} closed the connection without an HTTP reply. {tls}If etcd runs with "
@@ -226,14 +230,14 @@ class Connection:
         return Endpoint(self.host, self.port).authority
 
 
-def _is_closed(sock: socket.socket) -> bool:
+def _is_closed_by_peer(sock: socket.socket) -> bool:
     """Return True if the member has closed an idle connection, for example because it was restarted."""
     poll = select.poll()
     poll.register(sock, select.POLLIN)
     return bool(poll.poll(0))
 
 
-def _tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
+def _read_tls_alert(sock: Optional[socket.socket]) -> Optional[ssl.SSLError]:
     """Return the alert by which a member rejects the client certificate. TLS 1.3 sends it only after the handshake."""
     if isinstance(sock, ssl.SSLSocket):
         try:
@@ -253,7 +257,7 @@ def _is_hang_up(error: Exception) -> bool:
     return is_frame or isinstance(error, (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError))
 
 
-def _explain(error: Exception) -> str:
+def _describe_error(error: Exception) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
         return f"its certificate is not accepted: {error.verify_message} (driver_config.tls)"
     if isinstance(error, ssl.SSLError):

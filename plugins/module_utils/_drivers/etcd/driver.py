@@ -25,14 +25,14 @@ from ..common.member_lists import Member, NodePorts
 from ..common.tls_config import TLS
 from ..table_driver import Retry, Step, TableDriver
 from .backup import BackupOptions, save_snapshot
-from .changes import add, classify, promote, remove, transfer_leadership, update_peer_urls
+from .changes import add_learner, classify_error, promote_learner, remove, transfer_leadership, update_peer_urls
 from .connection import ANSWER, CONNECTION
-from .gateway import Refused
-from .layout import HttpPort, Layout
-from .maintenance import hand_over, readiness_of
-from .members import EtcdMembers, Place
+from .gateway import EtcdRefusedError
+from .layout import MemberAddressing, SplitClientPorts
+from .maintenance import hand_over_leadership, readiness_from_table
+from .members import EtcdMembers, MemberEndpoint
 from .ports import check_nodes, check_peer_addresses
-from .table_builder import MemberStatus, Snapshot, annotated
+from .table_builder import MemberStatus, Snapshot, annotate_table
 
 _MEMBER_ID = re.compile(r"[0-9A-Fa-f]{1,16}")
 _CATCH_UP_SECONDS = 30.0
@@ -41,7 +41,7 @@ _SNAPSHOT_MAX_AGE = 600.0
 """Seconds after which another snapshot is saved before a change. Only a loop lasts that long."""
 
 
-def _check_ids(option: str, value: Sequence[str]) -> None:
+def _check_member_ids(option: str, value: Sequence[str]) -> None:
     """Accept only member ids. A name would also match the member that replaces the lost one."""
     for one in value:
         if not _MEMBER_ID.fullmatch(one.strip()):
@@ -54,7 +54,7 @@ OPTIONS = DriverOptions(
         "backup_keep": count(3),
         "backup_timeout": seconds(600.0),
         "client_port": port(),
-        "lost": Option("list", elements="str", may_be_empty=True, check=_check_ids),
+        "lost": Option("list", elements="str", may_be_empty=True, check=_check_member_ids),
         "password": Option(no_log=True),
         "peer_addresses": Option("dict", check=check_peer_addresses),
         "peer_port": port(),
@@ -79,12 +79,12 @@ class EtcdDriver(TableDriver[MemberStatus]):
     def __init__(self, topology: Topology) -> None:
         policy, config = topology.policy, topology.driver_config
         rules = VotingRules(reversible=False, min_tolerance=policy.min_tolerance, drain=policy.drain)
-        super().__init__(rules, config["timeout"], {f"{int(number, 16):x}" for number in config["lost"] or ()})
+        super().__init__(rules, config["timeout"], {f"{int(member_id, 16):x}" for member_id in config["lost"] or ()})
         self._etcd = EtcdMembers(topology)
         self._topology = topology.name
-        self._layout = Layout(config)
+        self._layout = MemberAddressing(config)
         self._nodes: Mapping[str, Node] = {}
-        self._http_ports: dict[Member, Optional[HttpPort]] = {}
+        self._http_ports: dict[Member, Optional[SplitClientPorts]] = {}
         self._awaited_learners: set[str] = set()
         folder = config["backup"]
         self._backup = BackupOptions(folder, config["backup_keep"], config["backup_timeout"]) if folder else None
@@ -101,11 +101,11 @@ class EtcdDriver(TableDriver[MemberStatus]):
 
     async def apply(self, step: Step) -> Outcome:
         if not step.member:
-            return await add(self._etcd, step, self._layout)
+            return await add_learner(self._etcd, step, self._layout)
         if step.action.operation == Operation.PROMOTE:
             wait = 0.0 if step.member.id in self._awaited_learners else _CATCH_UP_SECONDS
             self._awaited_learners.add(step.member.id)
-            return await promote(self._etcd, step, step.member, wait)
+            return await promote_learner(self._etcd, step, step.member, wait)
         if step.action.operation == Operation.UPDATE_PEER_URL:
             urls = self.table.by_name[step.action.node].new_peers if self.table else ()
             if not urls:
@@ -116,9 +116,9 @@ class EtcdDriver(TableDriver[MemberStatus]):
         return await remove(self._etcd, step, step.member)
 
     def classify(self, error: Exception) -> Union[Failed, Retry, Unknown]:
-        return classify(error)
+        return classify_error(error)
 
-    def connection_key(self, node: Node) -> Place:
+    def connection_key(self, node: Node) -> MemberEndpoint:
         return self._etcd.connection_key(node)
 
     async def ports_of(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
@@ -128,10 +128,10 @@ class EtcdDriver(TableDriver[MemberStatus]):
         examples = [
             (self._nodes[name], members[report.id])
             for name, report in sorted(snapshot.reports.items())
-            if report.id not in snapshot.unreached
+            if report.id not in snapshot.cut_off_ids
         ]
         staying = [one for one in members.values() if one.id not in snapshot.lost or one.id in snapshot.responding]
-        self._layout = Layout(self._layout.config, staying, examples, snapshot.addresses)
+        self._layout = MemberAddressing(self._layout.config, staying, examples, snapshot.addresses)
         if examples and not (
             self._nodes.keys() == snapshot.reports.keys() and members.keys() == snapshot.responding.keys()
         ):
@@ -148,11 +148,11 @@ class EtcdDriver(TableDriver[MemberStatus]):
         return await self._etcd.connections(self._etcd.gateway(node))
 
     def annotate(self, table: MemberTable, snapshot: Snapshot) -> MemberTable:
-        return annotated(table, snapshot, self._layout, self._nodes)
+        return annotate_table(table, snapshot, self._layout, self._nodes)
 
     async def perform(self, stage: Stage, desired: Sequence[Node], report: OutcomeCallback) -> None:
         via = self.responding_node(str(stage[0].observer))
-        held_back = await self._back_up(via, desired) if via else None
+        held_back = await self._save_snapshot_if_due(via, desired) if via else None
         if held_back:
             for action in stage:
                 report(action, held_back)
@@ -160,17 +160,17 @@ class EtcdDriver(TableDriver[MemberStatus]):
             await super().perform(stage, desired, report)
 
     async def read_readiness(self, observation: Observation) -> Readiness:
-        return readiness_of(observation.member_table)
+        return readiness_from_table(observation.member_table)
 
     async def hand_over(self, member: str) -> None:
         node = self.responding_node(member)
         if node and self.table:
-            await hand_over(self._etcd, node, self.table)
+            await hand_over_leadership(self._etcd, node, self.table)
 
     async def close(self) -> None:
         self._etcd.close()
 
-    async def _back_up(self, via: Node, desired: Sequence[Node]) -> Optional[Outcome]:
+    async def _save_snapshot_if_due(self, via: Node, desired: Sequence[Node]) -> Optional[Outcome]:
         """Save a snapshot if a backup is configured and there is no recent one.
 
         :returns: the outcome for all actions if nothing may be changed now.
@@ -180,7 +180,7 @@ class EtcdDriver(TableDriver[MemberStatus]):
             return None
         try:
             await save_snapshot(self._etcd.gateway(via).copy(), self._topology, self._backup)
-        except (OSError, ValueError, UnreachableError, Refused) as error:
+        except (OSError, ValueError, UnreachableError, EtcdRefusedError) as error:
             return Failed(f"the snapshot could not be saved (driver_config.backup), so nothing is changed: {error}")
         self._saved_at = now
         before = self.table

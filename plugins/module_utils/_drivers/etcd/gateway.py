@@ -43,7 +43,7 @@ _ADVICE = {
 """The advice for the plain-text errors of etcd's HTTP server, by a part of their text."""
 
 
-class Refused(ClusterError):
+class EtcdRefusedError(ClusterError):
     """etcd replied with an error. ``code``: its gRPC status code."""
 
     def __init__(self, code: int, text: str) -> None:
@@ -51,14 +51,14 @@ class Refused(ClusterError):
         self.code = code
 
 
-class NoQuorum(NoAnswer):
+class NoQuorumError(NoAnswer):
     """The member runs, but cannot commit a login."""
 
     lacks_quorum = True
 
 
 @dataclass(frozen=True)
-class Access:
+class AccessSettings:
     """The TLS settings and the credentials for all members. ``voters``: the gateways at which a login has succeeded."""
 
     tls: Optional[Tls] = None
@@ -73,7 +73,7 @@ class Gateway:
     :param names: the hosts, besides ``host``, for which the member's certificate may have been issued.
     """
 
-    def __init__(self, host: str, port: int, access: Access, names: Sequence[str] = ()) -> None:
+    def __init__(self, host: str, port: int, access: AccessSettings, names: Sequence[str] = ()) -> None:
         self.host = host
         self.port = port
         self._access = access
@@ -92,10 +92,10 @@ class Gateway:
         """
         try:
             return await self._post(what, seconds, content)
-        except Refused as refused:
+        except EtcdRefusedError as refused:
             if not self._access.username and _NO_USER in str(refused):
                 advice = "authentication is on, so set driver_config.username and password"
-                raise Refused(refused.code, f"{refused}: {advice}") from None
+                raise EtcdRefusedError(refused.code, f"{refused}: {advice}") from None
             if not self._access.username or not any(text in str(refused) for text in _NEEDS_TOKEN):
                 raise
         self._token = None
@@ -128,7 +128,7 @@ class Gateway:
             return
         try:
             self._token = await self._authenticate(seconds)
-        except Refused as refused:
+        except EtcdRefusedError as refused:
             if FOR_LEARNER not in str(refused):
                 raise
             await self._log_in_at_voter(seconds)
@@ -144,7 +144,7 @@ class Gateway:
         credentials = {"name": self._access.username, "password": self._access.password}
         try:
             return str((await self._post("auth/authenticate", seconds, credentials)).get("token", ""))
-        except Refused as refused:
+        except EtcdRefusedError as refused:
             if _AUTH_IS_OFF in str(refused):
                 return ""
             if refused.code != UNAVAILABLE or FOR_LEARNER in str(refused):
@@ -152,7 +152,7 @@ class Gateway:
         except NoAnswer as error:
             if not error.silent:
                 raise
-        raise NoQuorum("it runs but cannot reach a quorum, which etcd needs for a login: bring back enough voters")
+        raise NoQuorumError("it runs but cannot reach a quorum, which etcd needs for a login: bring back enough voters")
 
     async def _log_in_at_voter(self, seconds: float) -> None:
         """Get a token for a learner, which refuses logins but accepts the tokens of its cluster's voters."""
@@ -164,7 +164,7 @@ class Gateway:
         async def accepts_token() -> bool:
             try:
                 await self._post("maintenance/status", seconds, {})
-            except Refused:
+            except EtcdRefusedError:
                 return False
             return True
 
@@ -173,7 +173,7 @@ class Gateway:
             with contextlib.closing(known.copy()) as voter:
                 try:
                     self._token = await voter._authenticate(seconds)
-                except (UnreachableError, Refused):
+                except (UnreachableError, EtcdRefusedError):
                     voters[:] = [one for one in voters if one is not known]
                     continue
             # The learner accepts the token once it has applied the login, unless the voter is in another cluster.
@@ -197,14 +197,14 @@ class Gateway:
         except (ValueError, RecursionError):
             reply = None
         if not isinstance(reply, dict):
-            raise NoAnswer(self._not_the_gateway(status, body))
+            raise NoAnswer(self._describe_non_json_reply(status, body))
         if status != 200:
             code = reply.get("code")
             text = one_line(str(reply.get("message") or reply.get("error") or f"HTTP {status}"))
-            raise Refused(code if isinstance(code, int) else 0, text)
+            raise EtcdRefusedError(code if isinstance(code, int) else 0, text)
         return reply
 
-    def _not_the_gateway(self, status: int, body: bytes) -> str:
+    def _describe_non_json_reply(self, status: int, body: bytes) -> str:
         """Explain a reply that is not JSON. Only etcd's own errors are quoted: another server may echo the request."""
         text = " ".join(body[:4096].decode("utf-8", "replace").split())
         advice = next((advice for part, advice in _ADVICE.items() if part in text), None)

@@ -17,14 +17,14 @@ from .ports import CLIENT_PORT, PEER_PORT, peer_addresses_of
 _SET_PEER_PORT = "give its peer address with a port in driver_config.peer_addresses, or set the node's peer_port"
 
 
-class HttpPort(NamedTuple):
+class SplitClientPorts(NamedTuple):
     """The ports of a member that serves gRPC and HTTP separately (``--listen-client-http-urls``)."""
 
     http: int
     grpc: int
 
 
-class Move(NamedTuple):
+class PeerUrlChange(NamedTuple):
     """The likely peer URLs of a member that has moved. ``is_certain``: they may be registered without an operator."""
 
     urls: tuple[str, ...] = ()
@@ -32,7 +32,7 @@ class Move(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Layout:
+class MemberAddressing:
     """How the members of a cluster are addressed.
 
     ``members``: the member list, without the members in ``lost``. ``examples``: each listed node that responded as a
@@ -43,7 +43,7 @@ class Layout:
     members: Sequence[Member] = ()
     examples: Sequence[tuple[Node, Member]] = ()
     addresses: Mapping[str, AbstractSet[str]] = field(default_factory=dict)
-    http_port: Optional[HttpPort] = None
+    http_port: Optional[SplitClientPorts] = None
 
     def ports(self, node: Node, queried: int) -> NodePorts:
         """Return the ports and hosts that a node has, or would have, in the member list.
@@ -88,24 +88,24 @@ class Layout:
             raise ValueError(f"its peer URL would be {taken}, but a member uses that host and port: {_SET_PEER_PORT}")
         return urls
 
-    def move(self, node: Node, member: Member) -> Move:
+    def move(self, node: Node, member: Member) -> PeerUrlChange:
         """Return the peer URLs at which a member that its peers cannot reach probably listens now."""
         old = next(filter(None, map(try_parse_endpoint, member.peers)), None)
         given, host = peer_addresses_of(node, self.config), self._url_host(node, _peer_urls_of)
         if not old or not (given or (len(member.peers) == 1 and not self._has_peer_network())):
-            return Move()
+            return PeerUrlChange()
         port = self.config["peer_port"] or node.peer_port or old.port
         urls = _build_sorted_urls(given or [Endpoint(host)], old.scheme or HTTP, port)
         if set(urls) == set(member.peers) or (
             not given and self._urls_point_to_node(node, member.peers) and port == old.port
         ):
-            return Move()
+            return PeerUrlChange()
         # A member publishes its client URLs at each start. A host name is never replaced by an address.
         is_confirmed = self._urls_point_to_node(node, member.clients) and not (
             canonical(host) and not canonical(old.host)
         )
         others = [one for one in self.members if one.id != member.id]
-        return Move(urls, bool(given or is_confirmed) and not self._first_url_in_use(urls, others))
+        return PeerUrlChange(urls, bool(given or is_confirmed) and not self._first_url_in_use(urls, others))
 
     def start_options(
         self, member: Member, members: Sequence[Member], name: str, node: Optional[Node]
@@ -211,7 +211,7 @@ def host_name_of(node: Node) -> Optional[str]:
     return next(iter(_host_names_in([node.name.rpartition("@")[2]])), None)
 
 
-def start_advice(member: Member, options: Mapping[str, str]) -> str:
+def format_start_advice(member: Member, options: Mapping[str, str]) -> str:
     """Turn the variables of :meth:`Layout.start_options` into an instruction with command line options."""
     flags = (f"--{key[len('ETCD_') :].lower().replace('_', '-')} {value}" for key, value in options.items())
     return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"

@@ -18,14 +18,14 @@ from .members import EtcdMembers
 from .replies import id_to_decimal
 
 
-def readiness_of(table: Optional[MemberTable]) -> Readiness:
+def readiness_from_table(table: Optional[MemberTable]) -> Readiness:
     """Report the leader as active, if another voter can take over."""
     return (
         Readiness(active=frozenset({table.leader})) if table and table.leader and _next_leader(table) else Readiness()
     )
 
 
-async def hand_over(members: EtcdMembers, leader: Node, table: MemberTable) -> None:
+async def hand_over_leadership(members: EtcdMembers, leader: Node, table: MemberTable) -> None:
     """Transfer the leadership. etcd replies once the successor leads."""
     successor = _next_leader(table)
     if successor:

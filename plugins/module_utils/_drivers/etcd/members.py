@@ -18,18 +18,18 @@ from ..._model.options import Topology
 from ..common.member_lists import Member, host_of, hosts_in, ports_in
 from ..common.tls_config import load_tls
 from .connection import ClosedWithoutReply, ConnectionRefused, NoAnswer
-from .gateway import UNAVAILABLE, Access, Gateway, Refused
-from .layout import HttpPort, host_name_of
+from .gateway import UNAVAILABLE, AccessSettings, EtcdRefusedError, Gateway
+from .layout import SplitClientPorts, host_name_of
 from .ports import CLIENT_PORT, client_port_of
-from .replies import Alarm, Status, alarms_in, connected_in, list_in
+from .replies import Alarm, Status, parse_alarms, parse_connected_peers, parse_member_list
 from .table_builder import MemberStatus
 
-_POLL = 0.25
+_POLL_SECONDS = 0.25
 _COMMIT = 1.5
 """Seconds for a request to be committed. A request that was sent to a leader that then died never is."""
 
 
-class Place(NamedTuple):
+class MemberEndpoint(NamedTuple):
     """Where a node is queried.
 
     ``hint``: the port to try if ``port`` refuses the connection. ``names``: the hosts, besides ``host``, for which the
@@ -52,16 +52,16 @@ class EtcdMembers:
         self._config = config
         # A YAML block and ansible-vault both end a value with a newline.
         password = config["password"] and config["password"].rstrip("\r\n")
-        self._access = self._https = Access(load_tls(config), config["username"], password)
-        self._gateways: dict[tuple[Place, int], Gateway] = {}
-        self._hinted_ports: dict[Place, int] = {}
+        self._access = self._https = AccessSettings(load_tls(config), config["username"], password)
+        self._gateways: dict[tuple[MemberEndpoint, int], Gateway] = {}
+        self._hinted_ports: dict[MemberEndpoint, int] = {}
 
-    def connection_key(self, node: Node) -> Place:
+    def connection_key(self, node: Node) -> MemberEndpoint:
         port = client_port_of(node, self._config)
         has_hint = node.port_is_hint and node.port != port and not self._config["client_port"]
         is_https = node.scheme == HTTPS or bool(self._access.tls)
         name = host_name_of(node) if is_https else None
-        return Place(host_of(node), port, is_https, node.port if has_hint else None, (name,) if name else ())
+        return MemberEndpoint(host_of(node), port, is_https, node.port if has_hint else None, (name,) if name else ())
 
     def gateway(self, node: Node) -> Gateway:
         """Return the gateway at which a node responded last, or else the gateway that is tried first."""
@@ -110,9 +110,9 @@ class EtcdMembers:
             metrics = await gateway.metrics(self.seconds)
         except UnreachableError:
             return None
-        return connected_in(metrics) if metrics else None
+        return parse_connected_peers(metrics) if metrics else None
 
-    async def http_port(self, node: Node, member: Member) -> Optional[HttpPort]:
+    async def http_port(self, node: Node, member: Member) -> Optional[SplitClientPorts]:
         """Return a member's two client ports if the one that it advertises serves only gRPC."""
         gateway, is_https = self.gateway(node), self.connection_key(node).is_https
         advertised = ports_in(url for url in member.clients if url.startswith("https:") == is_https)
@@ -121,7 +121,7 @@ class EtcdMembers:
                 try:
                     await probe.metrics(self.seconds)
                 except ClosedWithoutReply:
-                    return HttpPort(gateway.port, probe.port)
+                    return SplitClientPorts(gateway.port, probe.port)
         return None
 
     def close(self) -> None:
@@ -129,7 +129,7 @@ class EtcdMembers:
             gateway.close()
         self._gateways.clear()
 
-    def _gateway(self, place: Place, port: int) -> Gateway:
+    def _gateway(self, place: MemberEndpoint, port: int) -> Gateway:
         """Return the gateway for one port of a place. Places share none, because they are read concurrently."""
         if (place, port) not in self._gateways:
             if place.is_https and not self._https.tls:
@@ -144,10 +144,10 @@ class EtcdMembers:
         while True:
             try:
                 return await self._read_status(gateway)
-            except Refused as refused:
+            except EtcdRefusedError as refused:
                 if refused.code != UNAVAILABLE or asyncio.get_running_loop().time() > deadline:
                     raise NoAnswer(f"etcd at {gateway} refused the request: {refused}") from None
-            await asyncio.sleep(_POLL)
+            await asyncio.sleep(_POLL_SECONDS)
 
     async def _read_status(self, gateway: Gateway) -> MemberStatus:
         alarms: Optional[frozenset[Alarm]] = None
@@ -156,8 +156,8 @@ class EtcdMembers:
             status = await gateway.status(self.seconds)
             if not status.learner:
                 # The alarms come first, so that the list has every change that was committed before them.
-                alarms = await self._alarms(gateway) if status.leader else None
-                members = list_in(await gateway.call("cluster/member/list", self.seconds))
+                alarms = await self._read_alarms(gateway) if status.leader else None
+                members = parse_member_list(await gateway.call("cluster/member/list", self.seconds))
         except (ValueError, KeyError) as error:
             raise NoAnswer(f"the reply from {gateway} is not from etcd: {error}") from None
         if alarms is not None:
@@ -169,12 +169,12 @@ class EtcdMembers:
             proven=alarms is not None,
             cluster=status.cluster,
             leader=status.leader,
-            connected=await self.connections(gateway) if _is_sampled(status, members) else None,
+            connected=await self.connections(gateway) if _is_connection_probe_voter(status, members) else None,
             details=status.details,
             alarms=alarms or frozenset(),
         )
 
-    async def _alarms(self, gateway: Gateway) -> Optional[frozenset[Alarm]]:
+    async def _read_alarms(self, gateway: Gateway) -> Optional[frozenset[Alarm]]:
         """Read the alarms, to prove that the member's own list is not stale.
 
         This request goes through the Raft log, so it needs a quorum. It changes nothing.
@@ -182,12 +182,12 @@ class EtcdMembers:
         :returns: None if the request was not committed.
         """
         try:
-            return alarms_in(await gateway.call("maintenance/alarm", min(self.seconds, _COMMIT), action="GET"))
-        except (UnreachableError, Refused):
+            return parse_alarms(await gateway.call("maintenance/alarm", min(self.seconds, _COMMIT), action="GET"))
+        except (UnreachableError, EtcdRefusedError):
             return None
 
 
-def _is_sampled(status: Status, members: Sequence[Member]) -> bool:
+def _is_connection_probe_voter(status: Status, members: Sequence[Member]) -> bool:
     """Return True for the two voters whose connections each observation reads.
 
     Metrics are expensive, and a member that no peer can reach is missing from those of at least one of any two voters.

@@ -16,7 +16,7 @@ from ..._model.endpoints import HTTP, Endpoint, parse_endpoint
 from ..._model.errors import OptionError
 from ..._model.names import why_not_a_host
 from ..._model.nodes import Node
-from ..._model.options import overridden_ports
+from ..._model.options import overridden_port_warnings
 from ..common.member_lists import host_of
 
 CLIENT_PORT, PEER_PORT = 2379, 2380
@@ -63,8 +63,8 @@ def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
             remedy = "remove driver_config.client_port" if overrides else "list each member once"
             raise OptionError(option, f"{node.name!r} and {first.name!r} are both queried on port {port}: {remedy}")
     return [
-        *overridden_ports("client_port", config["client_port"], {node.name: node.known_port for node in nodes}),
-        *overridden_ports("peer_port", config["peer_port"], {node.name: node.peer_port for node in nodes}),
+        *overridden_port_warnings("client_port", config["client_port"], {node.name: node.known_port for node in nodes}),
+        *overridden_port_warnings("peer_port", config["peer_port"], {node.name: node.peer_port for node in nodes}),
     ]
 
 

@@ -55,7 +55,7 @@ def parse_status(reply: Mapping[str, Any]) -> Status:
     return Status(member, cluster, None if leader == "0" else leader, bool(reply.get("isLearner")), details)
 
 
-def list_in(reply: Mapping[str, Any]) -> tuple[Member, ...]:
+def parse_member_list(reply: Mapping[str, Any]) -> tuple[Member, ...]:
     """Parse the reply to ``cluster/member/list`` into members sorted by id.
 
     :raises ValueError: the reply is malformed.
@@ -66,7 +66,7 @@ def list_in(reply: Mapping[str, Any]) -> tuple[Member, ...]:
     return tuple(sorted(map(_parse_member, members), key=lambda member: int(member.id, 16)))
 
 
-def alarms_in(reply: Mapping[str, Any]) -> frozenset[Alarm]:
+def parse_alarms(reply: Mapping[str, Any]) -> frozenset[Alarm]:
     """Parse the reply to ``maintenance/alarm``.
 
     :raises ValueError: the reply is malformed.
@@ -77,7 +77,7 @@ def alarms_in(reply: Mapping[str, Any]) -> frozenset[Alarm]:
     return frozenset(Alarm(str(alarm.get("alarm", "")), _parse_id(alarm.get("memberID", 0))) for alarm in alarms)
 
 
-def connected_in(metrics: str) -> frozenset[str]:
+def parse_connected_peers(metrics: str) -> frozenset[str]:
     """Return the ids of the peers that a member is connected to, according to its metrics.
 
     A killed peer is missing at once. So is a peer that does not listen at its registered peer URL, even if it has

@@ -12,7 +12,7 @@ from ..._model.member_table import DEAD, UNSTARTED, Entry, MemberTable
 from ..._model.nodes import Node
 from ..._model.reasons import Reason
 from ..common.member_lists import ClusterSnapshot, Member, MemberReport, describe_responding_voters
-from .layout import Layout, Move, start_advice
+from .layout import MemberAddressing, PeerUrlChange, format_start_advice
 from .ports import peer_addresses_of
 from .replies import Alarm
 
@@ -32,13 +32,19 @@ class MemberStatus(MemberReport):
 Snapshot = ClusterSnapshot[MemberStatus]
 
 
-def annotated(table: MemberTable, snapshot: Snapshot, layout: Layout, nodes: Mapping[str, Node]) -> MemberTable:
+def annotate_table(
+    table: MemberTable, snapshot: Snapshot, layout: MemberAddressing, nodes: Mapping[str, Node]
+) -> MemberTable:
     """Return the table with etcd's doubts and notes, and with advice for each member or node that needs an operator.
 
     :param nodes: the desired nodes, by name.
     """
     members = snapshot.main.members
-    notes = [_unsupported_version(snapshot), *_unused_options(snapshot, layout, nodes), _no_space_warning(snapshot)]
+    notes = [
+        _unsupported_version_message(snapshot),
+        *_unused_option_notes(snapshot, layout, nodes),
+        _no_space_warning(snapshot),
+    ]
     return replace(
         table,
         entries=tuple(
@@ -47,15 +53,17 @@ def annotated(table: MemberTable, snapshot: Snapshot, layout: Layout, nodes: Map
         ),
         blocker=_table_blocker(table, snapshot),
         foreign_nodes={
-            name: _foreign_advice(report, snapshot.main, table.by_name.get(name))
+            name: _foreign_node_advice(report, snapshot.main, table.by_name.get(name))
             for name, report in snapshot.foreign_nodes.items()
         },
-        barred=dict(_without_peer_url([nodes[name] for name in sorted(table.missing)], layout)),
+        unjoinable=dict(_nodes_without_peer_url([nodes[name] for name in sorted(table.missing)], layout)),
         note="; ".join(filter(None, notes)),
     )
 
 
-def _with_advice(entry: Entry, member: Member, snapshot: Snapshot, layout: Layout, node: Optional[Node]) -> Entry:
+def _with_advice(
+    entry: Entry, member: Member, snapshot: Snapshot, layout: MemberAddressing, node: Optional[Node]
+) -> Entry:
     command = f"run: etcdctl member remove {member.id}"
     if member.id in snapshot.responding:
         entry = entry._replace(to_remove=f"To remove it by hand, {command}")
@@ -66,15 +74,17 @@ def _with_advice(entry: Entry, member: Member, snapshot: Snapshot, layout: Layou
         return entry._replace(start_instructions=todo)
     if entry.state == UNSTARTED and member.peers:
         options = layout.start_options(member, snapshot.main.members, entry.name, node)
-        todo = start_advice(member, options)
+        todo = format_start_advice(member, options)
         given = {one.host for one in peer_addresses_of(node, layout.config)} if node else set()
         if given - set(member.hosts):
             todo += f". To add it again with its configured peer address, add {member.id} to driver_config.lost"
         return entry._replace(start_instructions=todo, start=tuple(options.items()))
     if entry.peer_problem:
-        move = layout.move(node, member) if node else Move()
+        move = layout.move(node, member) if node else PeerUrlChange()
         is_updated = move.is_certain and snapshot.responding[member.id].proven and layout.config["update_peer_urls"]
-        return entry._replace(peer_problem=_peer_problem(member, move), new_peers=move.urls if is_updated else ())
+        return entry._replace(
+            peer_problem=_describe_peer_problem(member, move), new_peers=move.urls if is_updated else ()
+        )
     return entry
 
 
@@ -82,7 +92,7 @@ def _lost_data_advice(member_id: str) -> str:
     return f"If its data is gone, add {member_id} to driver_config.lost, and the node is added again as a new member"
 
 
-def _peer_problem(member: Member, move: Move) -> str:
+def _describe_peer_problem(member: Member, move: PeerUrlChange) -> str:
     """Explain why the other members cannot reach a member that responds, and how to fix it."""
     role = "member" if member.voter else "learner"
     problem = f"{role} {member.id} runs, but is unreachable for its peers at {','.join(member.peers)}"
@@ -99,7 +109,7 @@ def _peer_problem(member: Member, move: Move) -> str:
     return f"{problem}: {check}. If it has moved, run: {command}"
 
 
-def _without_peer_url(missing: list[Node], layout: Layout) -> Iterator[tuple[str, tuple[Reason, str]]]:
+def _nodes_without_peer_url(missing: list[Node], layout: MemberAddressing) -> Iterator[tuple[str, tuple[Reason, str]]]:
     """Yield the name of each missing node that has no usable peer URL, with the reason."""
     for node in missing:
         try:
@@ -108,7 +118,7 @@ def _without_peer_url(missing: list[Node], layout: Layout) -> Iterator[tuple[str
             yield node.name, (Reason.PEER_URL, str(error))
 
 
-def _foreign_advice(report: MemberStatus, main: MemberStatus, entry: Optional[Entry]) -> str:
+def _foreign_node_advice(report: MemberStatus, main: MemberStatus, entry: Optional[Entry]) -> str:
     """Explain a node that responds but is not a member.
 
     :param entry: the member that is registered at the node's address, if there is one.
@@ -135,7 +145,7 @@ def _table_blocker(table: MemberTable, snapshot: Snapshot) -> str:
     return table.blocker
 
 
-def _unsupported_version(snapshot: Snapshot) -> str:
+def _unsupported_version_message(snapshot: Snapshot) -> str:
     for report in snapshot.responding.values():
         version = report.details.version
         if version and not version.startswith(_SUPPORTED_VERSIONS):
@@ -143,15 +153,15 @@ def _unsupported_version(snapshot: Snapshot) -> str:
     return ""
 
 
-def _unused_options(snapshot: Snapshot, layout: Layout, nodes: Mapping[str, Node]) -> Iterator[str]:
+def _unused_option_notes(snapshot: Snapshot, layout: MemberAddressing, nodes: Mapping[str, Node]) -> Iterator[str]:
     """Yield a note on each entry of ``lost`` or ``peer_addresses`` that matches nothing, or is dangerous to keep."""
     unknown = sorted(snapshot.lost - snapshot.main.ids)
     if unknown:
         yield f"driver_config.lost: no member has the id {', '.join(unknown)}, so remove it from the option"
-    for number in sorted(snapshot.lost & snapshot.responding.keys()):
+    for member_id in sorted(snapshot.lost & snapshot.responding.keys()):
         yield (
-            f"driver_config.lost: {snapshot.names[number]} is running, so remove {number} from the option. Otherwise "
-            "the member is removed the next time it is down"
+            f"driver_config.lost: {snapshot.names[member_id]} is running, so remove {member_id} from the option. "
+            "Otherwise the member is removed the next time it is down"
         )
     unlisted = sorted(set(map(str, layout.config["peer_addresses"] or ())) - nodes.keys())
     if unlisted:

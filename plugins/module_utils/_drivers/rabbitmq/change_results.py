@@ -9,8 +9,8 @@ import logging
 from typing import Any, Optional, Sequence, Union
 
 from ..._model.outcomes import Failed, Unknown
-from .messages import some
-from .replies import queues_in
+from .messages import abbreviate_names
+from .replies import parse_queue_names
 
 Problem = Union[Failed, Unknown]
 
@@ -50,7 +50,7 @@ _KNOWN = {
 log = logging.getLogger(__name__)
 
 
-def problem_in(result: Any, node: str) -> Optional[Problem]:
+def parse_change_problem(result: Any, node: str) -> Optional[Problem]:
     """Return why a change was not made, or None if it was.
 
     :param node: the node that ran the script, and logged its result.
@@ -59,12 +59,12 @@ def problem_in(result: Any, node: str) -> Optional[Problem]:
         return None
     what, detail = result if isinstance(result, tuple) and len(result) == 2 else (None, None)
     if what == "lost":
-        return would_be_lost(queues_in(detail))
+        return data_loss_problem(parse_queue_names(detail))
     if what == "behind":
-        return Failed(f"the other replicas of {queues_in(detail)[0]} have not caught up yet. {_RETRY}")
+        return Failed(f"the other replicas of {parse_queue_names(detail)[0]} have not caught up yet. {_RETRY}")
     if isinstance(what, str) and what in _COUNTED:
         return Failed(_COUNTED[what].format(detail))
-    atoms = _atoms_in(result)
+    atoms = _leading_atoms(result)
     log.debug("the script on %s returned: %s", node, " ".join(atoms))
     if any("timeout" in atom for atom in atoms):
         return Unknown(f"RabbitMQ timed out, and may still make the change. The log of {node} has the details")
@@ -73,14 +73,14 @@ def problem_in(result: Any, node: str) -> Optional[Problem]:
 
 
 def is_already_forgotten(result: Any) -> bool:
-    return "not_a_cluster_node" in _atoms_in(result)
+    return "not_a_cluster_node" in _leading_atoms(result)
 
 
-def would_be_lost(queues: Sequence[str]) -> Failed:
-    return Failed(f"{some(queues)} would now be lost with it, and policy.accept_loss does not allow that")
+def data_loss_problem(queues: Sequence[str]) -> Failed:
+    return Failed(f"{abbreviate_names(queues)} would now be lost with it, and policy.accept_loss does not allow that")
 
 
-def _atoms_in(result: Any) -> list[str]:
+def _leading_atoms(result: Any) -> list[str]:
     """Return the first atoms in nested tuples. Any other term could be user data."""
     found: list[str] = []
     rest: list[Any] = [result]

@@ -17,16 +17,16 @@ from ..._model.outcomes import Done, Failed, Outcome, Pending
 from ..._model.plan import PRUNE, Action
 from ..common.beam.members import BeamMembers
 from ..common.polling import poll_until
-from .change_results import Problem, is_already_forgotten, problem_in, would_be_lost
+from .change_results import Problem, data_loss_problem, is_already_forgotten, parse_change_problem
 from .cluster_queries import ClusterQueries
 from .generated_scripts import ADD_REPLICAS, CLEAR_PENDING_REPLICAS, FORGET, FORGET_EMPTIED, JOIN, REMOVE_REPLICAS
-from .layout import Layout
+from .layout import ClusterGrouping
 from .replies import KHEPRI, RUNNING, RabbitView
-from .script_parts import milliseconds, script_call
+from .script_parts import script_call, seconds_to_milliseconds
 
 _CHANGE = 300.0
 """Seconds for a script that changes something. A node without data joins in 3 to 9 seconds."""
-_WAIT = milliseconds(120.0)
+_WAIT = seconds_to_milliseconds(120.0)
 """Milliseconds for each call that such a script makes on another node."""
 _REPLICAS = 10.0
 """Seconds for new replicas to start voting."""
@@ -47,7 +47,7 @@ class Changes:
         self._grow = grow
         self._may_lose = may_lose
 
-    async def make(self, action: Action, layout: Layout) -> Outcome:
+    async def make(self, action: Action, layout: ClusterGrouping) -> Outcome:
         """Perform one action. The driver verifies it on all members.
 
         :param layout: the newest observation.
@@ -59,16 +59,16 @@ class Changes:
             return Failed(f"{action.observer} or {action.node} no longer responds")
         return await (self._prune if action.kind == PRUNE else self._connect)(action.node, member, layout)
 
-    async def _connect(self, node: str, member: RabbitView, layout: Layout) -> Outcome:
+    async def _connect(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
         joins = node not in layout.inside
         if joins:
-            problem = await self._forget_other_emptied(node, member, layout)
+            problem = await self._forget_other_wiped_members(node, member, layout)
             problem = problem or await self._join_cluster(node, member, layout)
             if problem:
                 return problem
         running = layout.running | {node}
         inputs = {"listed": member.members | {node}, "store": Atom(member.store), "grow": self._grow}
-        await self._run(member.observer, ADD_REPLICAS, node, running, **inputs)
+        await self._run_change_script(member.observer, ADD_REPLICAS, node, running, **inputs)
 
         async def has_replicas() -> bool:
             status = await self._queries.replica_status(member, running, {node})
@@ -78,15 +78,15 @@ class Changes:
             return Done()
         return Pending("some queues or streams have no working replica on it yet", "replicating", is_change=joins)
 
-    async def _join_cluster(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
+    async def _join_cluster(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
         # RabbitMQ resets the node even if the member that it should join does not run.
-        if (await self._view(member.observer)).state != RUNNING:
+        if (await self._read_view(member.observer)).state != RUNNING:
             return Failed(f"RabbitMQ no longer runs on {member.observer}")
         # Also for a node that the members do not list: an interrupted run may have left its replicas behind.
         problem = await self._remove_replicas(node, member, layout)
         if problem:
             return problem
-        result = await self._run(
+        result = await self._run_change_script(
             node,
             JOIN,
             node,
@@ -96,43 +96,49 @@ class Changes:
             compared=list(layout.views[node].fingerprints),
             timeout=_WAIT,
         )
-        return problem_in(result, node)
+        return parse_change_problem(result, node)
 
-    async def _remove_replicas(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
+    async def _remove_replicas(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
         """Remove from their queues the replicas that a node has lost."""
         store = Atom(member.store)
-        result = await self._run(member.observer, REMOVE_REPLICAS, node, layout.running, store=store, timeout=_WAIT)
-        return problem_in(result, member.observer)
+        result = await self._run_change_script(
+            member.observer, REMOVE_REPLICAS, node, layout.running, store=store, timeout=_WAIT
+        )
+        return parse_change_problem(result, member.observer)
 
-    async def _forget_other_emptied(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
+    async def _forget_other_wiped_members(
+        self, node: str, member: RabbitView, layout: ClusterGrouping
+    ) -> Optional[Problem]:
         """Forget all other members that lost their disks, because Mnesia would confuse the node with them."""
         for other in sorted(layout.emptied - {node}) if member.store != KHEPRI else ():
-            problem = await self._forget_emptied(other, member, layout)
+            problem = await self._forget_wiped_member(other, member, layout)
             if problem:
                 return replace(
                     problem, reason=f"{other} lost its disk and must be forgotten first, but {problem.reason}"
                 )
         return None
 
-    async def _forget_emptied(self, node: str, member: RabbitView, layout: Layout) -> Optional[Problem]:
-        view = await self._view(node)
+    async def _forget_wiped_member(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Optional[Problem]:
+        view = await self._read_view(node)
         if view.state != RUNNING or view.peers:
             return Failed("it has stopped or joined a cluster since it was read")
         if view.data:
             return Failed("it has received messages since. Consume them or move them to the cluster")
-        problem = self._unaccepted(await self._queries.at_risk(member, layout.running, node, is_emptied=True))
+        problem = self._unaccepted_loss_problem(
+            await self._queries.at_risk(member, layout.running, node, is_emptied=True)
+        )
         problem = problem or await self._remove_replicas(node, member, layout)
         if problem:
             return problem
-        result = await self._run(member.observer, FORGET_EMPTIED, node, layout.running)
-        return None if is_already_forgotten(result) else problem_in(result, member.observer)
+        result = await self._run_change_script(member.observer, FORGET_EMPTIED, node, layout.running)
+        return None if is_already_forgotten(result) else parse_change_problem(result, member.observer)
 
-    async def _prune(self, node: str, member: RabbitView, layout: Layout) -> Outcome:
+    async def _prune(self, node: str, member: RabbitView, layout: ClusterGrouping) -> Outcome:
         lost = await self._queries.at_risk(member, layout.running, node)
-        problem = self._unaccepted(lost)
+        problem = self._unaccepted_loss_problem(lost)
         if problem:
             return problem
-        result = await self._run(
+        result = await self._run_change_script(
             member.observer,
             FORGET,
             node,
@@ -142,20 +148,20 @@ class Changes:
             accepted_loss=[queue.encode() for queue in lost],
             timeout=_WAIT,
         )
-        problem = None if is_already_forgotten(result) else problem_in(result, member.observer)
+        problem = None if is_already_forgotten(result) else parse_change_problem(result, member.observer)
         if problem:
             return problem
-        await self._run(member.observer, CLEAR_PENDING_REPLICAS, node, layout.running - {node})
+        await self._run_change_script(member.observer, CLEAR_PENDING_REPLICAS, node, layout.running - {node})
         return Done()
 
-    def _unaccepted(self, lost: Sequence[str]) -> Optional[Problem]:
+    def _unaccepted_loss_problem(self, lost: Sequence[str]) -> Optional[Problem]:
         unaccepted = [queue for queue in lost if not self._may_lose(queue)]
-        return would_be_lost(unaccepted) if unaccepted else None
+        return data_loss_problem(unaccepted) if unaccepted else None
 
-    async def _view(self, node: str) -> RabbitView:
+    async def _read_view(self, node: str) -> RabbitView:
         return cast(RabbitView, await self._members.view(Node(node)))
 
-    async def _run(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
+    async def _run_change_script(self, on: str, script: str, node: str, members: frozenset[str], **inputs: Any) -> Any:
         """Run a script that changes ``node`` on the broker ``on``, with ``members`` locked against other changes."""
         call = script_call(script, "the change", node=Atom(node), members=members, **inputs)
         return await self._members.call(on, call, _CHANGE)

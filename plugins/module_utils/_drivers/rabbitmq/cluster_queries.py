@@ -17,12 +17,12 @@ from .replies import (
     Definition,
     RabbitView,
     ReplicaStatus,
-    definitions_in,
-    queues_in,
-    replica_status_in,
-    with_proof,
+    parse_definitions,
+    parse_queue_names,
+    parse_replica_status,
+    with_quorum_proof,
 )
-from .script_parts import LISTING_TIME, failure_text, milliseconds, script_call
+from .script_parts import LISTING_TIME, failure_text, script_call, seconds_to_milliseconds
 
 HOST_TIMEOUT = 2.0
 """Seconds for the host of an unresponsive member to accept or refuse a connection."""
@@ -41,13 +41,13 @@ class ClusterQueries:
     async def prove_quorum(self, member: RabbitView, running: AbstractSet[str]) -> RabbitView:
         """Return the member's view with the peers that it can call now."""
         seconds = self._config["timeout"]
-        inputs = {"nodes": running, "store": Atom(member.store), "timeout": milliseconds(seconds)}
+        inputs = {"nodes": running, "store": Atom(member.store), "timeout": seconds_to_milliseconds(seconds)}
         call = script_call(PROVE_QUORUM, "the quorum check", **inputs)
-        return with_proof(member, await self._call(member, call, seconds))
+        return with_quorum_proof(member, await self._call(member, call, seconds))
 
     async def definitions(self, member: RabbitView) -> frozenset[Definition]:
         call = script_call(CLUSTER_DEFINITIONS, "the query for definitions")
-        return definitions_in(await self._call(member, call, LISTING_TIME))
+        return parse_definitions(await self._call(member, call, LISTING_TIME))
 
     async def at_risk(
         self, member: RabbitView, running: AbstractSet[str], node: str, is_emptied: bool = False
@@ -59,7 +59,7 @@ class ClusterQueries:
         call = script_call(
             AT_RISK, "the query for queues at risk", node=Atom(node), members=running, is_emptied=is_emptied
         )
-        return queues_in(await self._call(member, call, LISTING_TIME))
+        return parse_queue_names(await self._call(member, call, LISTING_TIME))
 
     async def replica_status(
         self, member: RabbitView, running: AbstractSet[str], nodes: AbstractSet[str]
@@ -67,7 +67,7 @@ class ClusterQueries:
         """Return which of ``nodes`` need replicas, and which replicas cannot vote."""
         inputs = {"nodes": nodes, "members": running, "store": Atom(member.store), "grow": self._config["grow"]}
         call = script_call(REPLICA_STATUS, "the query for replicas", **inputs)
-        return replica_status_in(await self._call(member, call, LISTING_TIME))
+        return parse_replica_status(await self._call(member, call, LISTING_TIME))
 
     async def is_gone(self, member: RabbitView, node: str) -> bool:
         """Return True if the node's host reports to the member that no such node runs there."""
@@ -95,5 +95,5 @@ def probe_call(node: str, port: Optional[int], epmd_port: int, seconds: float) -
         base_name=base.encode(),
         port=port or Atom("epmd"),
         epmd_port=epmd_port,
-        timeout=milliseconds(seconds),
+        timeout=seconds_to_milliseconds(seconds),
     )

@@ -29,7 +29,7 @@ from ..common.member_lists import Member, MemberReport
 from ..table_driver import Step, TableDriver
 from .changes import Changes
 from .cluster_queries import ClusterQueries
-from .maintenance import drain, read_readiness, revive
+from .maintenance import drain_node, read_readiness, revive_node
 from .observe import ClusterObserver
 from .replies import RUNNING, RabbitView
 from .script_parts import failure_text
@@ -109,10 +109,10 @@ class RabbitDriver(TableDriver[RabbitReport]):
         return await read_readiness(self._beam, observation)
 
     async def hand_over(self, member: str) -> None:
-        await drain(self._beam, member)
+        await drain_node(self._beam, member)
 
     async def undo_hand_over(self, member: str) -> None:
-        await revive(self._beam, member)
+        await revive_node(self._beam, member)
 
     async def close(self) -> None:
         await self._beam.close()

@@ -15,7 +15,7 @@ Views = Mapping[str, RabbitView]
 
 
 @dataclass(frozen=True)
-class Layout:
+class ClusterGrouping:
     """The clusters among the nodes on which RabbitMQ runs.
 
     ``responding``: the views of those nodes; there is at least one.
@@ -42,7 +42,8 @@ class Layout:
     def main(self) -> RabbitView:
         """A node of the cluster that the topology manages. Among lone nodes, the one that others can join unharmed."""
         return max(
-            self.views.values(), key=lambda view: (_rank(view), 0 if view.peers else len(view.definitions or ()))
+            self.views.values(),
+            key=lambda view: (_main_cluster_rank(view), 0 if view.peers else len(view.definitions or ())),
         )
 
     @cached_property
@@ -80,7 +81,7 @@ class Layout:
     @cached_property
     def rival(self) -> Optional[RabbitView]:
         """A node that cannot join the main cluster, and whose own cluster has an equal claim to be the main one."""
-        equal = (view for view in self.outside.values() if _rank(view) == _rank(self.main))
+        equal = (view for view in self.outside.values() if _main_cluster_rank(view) == _main_cluster_rank(self.main))
         return next((view for view in equal if view.peers or view.data or self.unshared(view)), None)
 
     def unshared(self, lone: RabbitView) -> frozenset[Definition]:
@@ -128,6 +129,6 @@ def has_data(view: RabbitView) -> bool:
     return view.definitions is None or any(one.kind in ("queue", "stream") for one in view.definitions)
 
 
-def _rank(view: RabbitView) -> tuple[bool, int]:
+def _main_cluster_rank(view: RabbitView) -> tuple[bool, int]:
     """An empty cluster never outranks a node with data. Otherwise the larger cluster wins."""
     return has_data(view), len(view.members)

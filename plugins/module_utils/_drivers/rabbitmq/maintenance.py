@@ -15,7 +15,7 @@ from ..._model.readiness import Readiness, ReplicaGroup
 from ..common.beam.members import BeamMembers
 from .generated_scripts import CURRENT_REPLICAS, DRAIN, REVIVE
 from .replies import RabbitView
-from .script_parts import failure_text, milliseconds, script_call
+from .script_parts import failure_text, script_call, seconds_to_milliseconds
 
 _REPLICA_TIMEOUT = 1.0
 """Seconds for a replica to respond, and again to catch up."""
@@ -33,25 +33,29 @@ async def read_readiness(members: BeamMembers, observation: Observation) -> Read
     views = cast(Mapping[str, RabbitView], observation.views)
     marked = frozenset(name for name in running if views[name].drained)
     member = min(running - marked or running)
-    inputs = {"members": running, "store": Atom(views[member].store), "timeout": milliseconds(_REPLICA_TIMEOUT)}
+    inputs = {
+        "members": running,
+        "store": Atom(views[member].store),
+        "timeout": seconds_to_milliseconds(_REPLICA_TIMEOUT),
+    }
     call = script_call(CURRENT_REPLICAS, "the query for current replicas", **inputs)
     try:
-        groups, suspended = _parse(await members.call(member, call, _QUERY_TIMEOUT))
+        groups, suspended = _parse_readiness(await members.call(member, call, _QUERY_TIMEOUT))
     except (UnreachableError, BadRpc) as error:
         cause = failure_text(error) if isinstance(error, BadRpc) else error.reason
         return Readiness((), running - marked, marked, f"the replicas could not be checked on {member}: {cause}")
     return Readiness(groups, running - marked - suspended, marked | suspended)
 
 
-async def drain(members: BeamMembers, node: str) -> None:
-    await _change(members, node, DRAIN, "the drain")
+async def drain_node(members: BeamMembers, node: str) -> None:
+    await _run_maintenance_script(members, node, DRAIN, "the drain")
 
 
-async def revive(members: BeamMembers, node: str) -> None:
-    await _change(members, node, REVIVE, "the revival")
+async def revive_node(members: BeamMembers, node: str) -> None:
+    await _run_maintenance_script(members, node, REVIVE, "the revival")
 
 
-async def _change(members: BeamMembers, node: str, script: str, purpose: str) -> None:
+async def _run_maintenance_script(members: BeamMembers, node: str, script: str, purpose: str) -> None:
     try:
         is_done = await members.call(node, script_call(script, purpose), _CHANGE_TIMEOUT) == "true"
     except BadRpc as error:
@@ -60,19 +64,21 @@ async def _change(members: BeamMembers, node: str, script: str, purpose: str) ->
         raise ClusterError(f"{purpose} failed. See the log of {node}")
 
 
-def _parse(answer: Any) -> tuple[tuple[ReplicaGroup, ...], frozenset[str]]:
+def _parse_readiness(answer: Any) -> tuple[tuple[ReplicaGroup, ...], frozenset[str]]:
     """Parse the result of ``current_replicas.erl``.
 
     :raises UnreachableError: it is malformed.
     """
     try:
         rows, suspended = answer
-        return tuple(_group(*row) for row in rows), parse_node_names(suspended, "its list of drained nodes")
+        return tuple(_parse_replica_group(*row) for row in rows), parse_node_names(
+            suspended, "its list of drained nodes"
+        )
     except (TypeError, ValueError, AttributeError):
         raise UnreachableError("its list of replicas is malformed") from None
 
 
-def _group(kind: bytes, host: bytes, name: bytes, replicas: Any, current: Any) -> ReplicaGroup:
+def _parse_replica_group(kind: bytes, host: bytes, name: bytes, replicas: Any, current: Any) -> ReplicaGroup:
     kind_text, path = kind.decode(), (host + b"/" + name).decode("utf-8", "replace")
     is_classic = kind_text == "classic"
     return ReplicaGroup(

@@ -11,7 +11,7 @@ from typing import Collection, Iterable, Iterator, Optional
 from .replies import Definition, RabbitView, ReplicaProblem
 
 GUIDE = "docs/docsite/rst/rabbitmq.rst"
-_MOST_NAMED = 3
+_MAX_NAMES_SHOWN = 3
 
 RUNS_OUTSIDE = (
     "a node of this name runs outside the cluster, as after the loss of its disk. Shut that node down to have the "
@@ -26,13 +26,13 @@ REJOIN_FORGOTTEN = (
 )
 
 
-def some(names: Collection[str]) -> str:
+def abbreviate_names(names: Collection[str]) -> str:
     """Join the first few names in sorted order, and count the rest."""
-    more = f" and {len(names) - _MOST_NAMED} more" if len(names) > _MOST_NAMED else ""
-    return ", ".join(sorted(names)[:_MOST_NAMED]) + more
+    more = f" and {len(names) - _MAX_NAMES_SHOWN} more" if len(names) > _MAX_NAMES_SHOWN else ""
+    return ", ".join(sorted(names)[:_MAX_NAMES_SHOWN]) + more
 
 
-def restore_quorum(absent: frozenset[str], emptied: frozenset[str]) -> str:
+def restore_quorum_advice(absent: frozenset[str], emptied: frozenset[str]) -> str:
     """Explain how to bring back a quorum.
 
     :param emptied: those of ``absent`` that run Mnesia with an empty disk. A member that boots tries to merge its
@@ -40,16 +40,18 @@ def restore_quorum(absent: frozenset[str], emptied: frozenset[str]) -> str:
     """
     if_gone = f'see "Most members are gone" in {GUIDE}'
     if not emptied or emptied == absent:
-        return f"Bring back {some(absent)}, or {if_gone}"
+        return f"Bring back {abbreviate_names(absent)}, or {if_gone}"
     return (
-        f"Members cannot boot while {some(emptied)} runs with an empty disk. Run rabbitmqctl stop_app there, start "
-        f"{some(absent - emptied)}, and then run rabbitmqctl start_app there. If that is not possible, {if_gone}"
+        f"Members cannot boot while {abbreviate_names(emptied)} runs with an empty disk. Run rabbitmqctl stop_app "
+        "there, start "
+        f"{abbreviate_names(absent - emptied)}, and then run rabbitmqctl start_app there. If that is not possible, "
+        f"{if_gone}"
     )
 
 
 def why_inactive(view: RabbitView) -> str:
     """Explain why RabbitMQ does not run on an Erlang node that responds."""
-    peers = f" ({some(view.peers)})" if view.peers else ""
+    peers = f" ({abbreviate_names(view.peers)})" if view.peers else ""
     if_gone = f'If they are gone for good, see "Most members are gone" in {GUIDE}'
     if view.state == "absent":
         return "RabbitMQ does not run on this Erlang node. Check the node's name and port"
@@ -68,12 +70,14 @@ def why_inactive(view: RabbitView) -> str:
     )
 
 
-def would_lose(data: Collection[str], unshared: Collection[Definition], cluster: Iterable[Definition]) -> str:
+def describe_loss_on_join(
+    data: Collection[str], unshared: Collection[Definition], cluster: Iterable[Definition]
+) -> str:
     """Explain what a lone node would lose by joining."""
     if data:
         return (
-            f"joining would delete its data: {some(data)}. It joins once all its queues run and have no messages and "
-            "no consumers. Consume the messages, or move them to the cluster with a shovel"
+            f"joining would delete its data: {abbreviate_names(data)}. It joins once all its queues run and have no "
+            "messages and no consumers. Consume the messages, or move them to the cluster with a shovel"
         )
     defined = {(one.kind, one.name) for one in cluster}
     names = {
@@ -81,14 +85,14 @@ def would_lose(data: Collection[str], unshared: Collection[Definition], cluster:
         for one in unshared
     }
     return (
-        f"joining would delete definitions that the cluster does not have: {some(names)}. Create them in the cluster "
-        "(rabbitmqctl export_definitions, import_definitions), or delete them on the node"
+        f"joining would delete definitions that the cluster does not have: {abbreviate_names(names)}. Create them "
+        "in the cluster (rabbitmqctl export_definitions, import_definitions), or delete them on the node"
     )
 
 
-def in_other_cluster(view: RabbitView, main: RabbitView, is_empty: bool) -> str:
+def describe_other_cluster(view: RabbitView, main: RabbitView, is_empty: bool) -> str:
     """Explain why a member of a second cluster does not join."""
-    start = f"it is in another cluster, with {some(view.peers)}, and clusters are never merged"
+    start = f"it is in another cluster, with {abbreviate_names(view.peers)}, and clusters are never merged"
     if is_empty:
         return (
             f"{start}. That cluster has no queues, so the cluster of {main.observer} counts. Export any definitions "
@@ -97,14 +101,14 @@ def in_other_cluster(view: RabbitView, main: RabbitView, is_empty: bool) -> str:
     return f'{start}. See "Two clusters" in {GUIDE}'
 
 
-def tie(main: RabbitView, rival: RabbitView) -> str:
+def describe_tied_clusters(main: RabbitView, rival: RabbitView) -> str:
     return (
         f"{main.observer} and {rival.observer} are in separate clusters of the same size, and each would lose "
         f'something by joining the other. See "Two clusters" in {GUIDE}'
     )
 
 
-def disagreement(one: RabbitView, other: RabbitView) -> Optional[str]:
+def describe_disagreement(one: RabbitView, other: RabbitView) -> Optional[str]:
     """Explain why two members do not work together although both run, or return None if they do."""
     names, advice = f"{one.observer} and {other.observer}", f'If this lasts, see "Partitions" in {GUIDE}'
     if one.members != other.members:
@@ -114,17 +118,17 @@ def disagreement(one: RabbitView, other: RabbitView) -> Optional[str]:
     return None
 
 
-def replica_faults(problems: Iterable[ReplicaProblem], version: str) -> Iterator[str]:
+def describe_replica_faults(problems: Iterable[ReplicaProblem], version: str) -> Iterator[str]:
     """Yield one message for each kind of problem on each node."""
     by_cause = groupby(sorted(problems), lambda one: (one.problem, one.node))
     for (problem, node), group in by_cause:
         queues = [one.queue for one in group]
         if problem == "not_member":
-            yield from _counted_although_forgotten(node, queues, version)
+            yield from _describe_leftover_replicas(node, queues, version)
         elif problem == "no_quorum":
             yield (
-                f"{some(queues)} cannot work, because most replicas cannot vote. Bring back the nodes with the other "
-                f'replicas, or see "A queue has no quorum" in {GUIDE}'
+                f"{abbreviate_names(queues)} cannot work, because most replicas cannot vote. Bring back the nodes "
+                f'with the other replicas, or see "A queue has no quorum" in {GUIDE}'
             )
         elif problem == "no_leader":
             yield "the stream coordinator has no leader. It elects one within seconds if most of its members run"
@@ -134,19 +138,23 @@ def replica_faults(problems: Iterable[ReplicaProblem], version: str) -> Iterator
                 "not, restart the members one at a time"
             )
         elif problem == "missing":
-            yield f"{node} has lost its replica of {some(queues)}. List the node to have it restored, or remove it"
+            yield (
+                f"{node} has lost its replica of {abbreviate_names(queues)}. List the node to have it restored, or "
+                "remove it"
+            )
         elif problem == "learner":
-            yield f"the new replica of {some(queues)} on {node} has no vote until it has caught up"
+            yield f"the new replica of {abbreviate_names(queues)} on {node} has no vote until it has caught up"
         elif problem == "unknown":
-            yield f"{node} did not report in time whether its replica of {some(queues)} runs"
+            yield f"{node} did not report in time whether its replica of {abbreviate_names(queues)} runs"
         elif problem == "stopped":
             yield (
-                f"the replica of {some(queues)} on {node} does not run. If the node is in maintenance mode, run "
+                f"the replica of {abbreviate_names(queues)} on {node} does not run. If the node is in maintenance "
+                "mode, run "
                 "rabbitmq-upgrade revive on it. Otherwise see its log, and restart it if the replica does not recover"
             )
 
 
-def _counted_although_forgotten(node: str, queues: Collection[str], version: str) -> Iterator[str]:
+def _describe_leftover_replicas(node: str, queues: Collection[str], version: str) -> Iterator[str]:
     remedies = {
         "queue": f"Run: rabbitmq-queues shrink {node}",
         "stream": f"Run for each: rabbitmq-streams delete_replica --vhost VHOST STREAM {node}",
@@ -156,7 +164,9 @@ def _counted_although_forgotten(node: str, queues: Collection[str], version: str
     for kind, remedy in remedies.items():
         of_kind = [queue for queue in queues if queue.startswith(f"{kind}:")]
         if of_kind:
-            yield f"{node} is not a member, but still counts towards the quorum of {some(of_kind)}. {remedy}"
+            yield (
+                f"{node} is not a member, but still counts towards the quorum of {abbreviate_names(of_kind)}. {remedy}"
+            )
     if any(queue.startswith("coordinator:") for queue in queues):
         yield (
             f"{node} is not a member, but still counts towards the quorum of the stream coordinator. If this lasts for "

@@ -20,9 +20,9 @@ from ..._model.options import Topology
 from ..base import Phase
 from . import messages
 from .cluster_queries import HOST_TIMEOUT, ClusterQueries
-from .layout import Layout, Views, has_quorum, is_majority, mutual_peers
+from .layout import ClusterGrouping, Views, has_quorum, is_majority, mutual_peers
 from .replies import RUNNING, Definition, RabbitView, ReplicaStatus
-from .table_builder import Departing, blocker_of, table_of
+from .table_builder import DepartingMember, build_member_table, find_change_blocker
 
 _WITNESSES = 2
 """The number of members that must confirm that a node is down."""
@@ -36,7 +36,7 @@ class ClusterObserver:
     """Builds each observation. ``layout``: that of the last observation, None if RabbitMQ ran on no node."""
 
     def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[Phase]) -> None:
-        self.layout: Optional[Layout] = None
+        self.layout: Optional[ClusterGrouping] = None
         self._queries = queries
         self._port = topology.driver_config["port"]
         self._epmd_port: int = topology.driver_config["epmd_port"]
@@ -60,17 +60,21 @@ class ClusterObserver:
             self.layout = None
             return Observation({}, unreachable)
         proved = await asyncio.gather(*(self._prove_quorum(view, running) for view in running.values()))
-        self.layout = layout = await self._with_definitions(Layout(dict(zip(running, proved))))
-        forgotten = layout.forgotten.union(name for name, view in inactive.items() if _is_stale(view, layout.main))
+        self.layout = layout = await self._with_definitions(ClusterGrouping(dict(zip(running, proved))))
+        forgotten = layout.forgotten.union(
+            name for name, view in inactive.items() if _has_stale_member_list(view, layout.main)
+        )
         unreachable.update(dict.fromkeys(forgotten, Unreachable(messages.FORGOTTEN)))
 
         # A member that was not read, such as one outside policy.scope, may still run replicas.
         unread = layout.main.members - views.keys() - failures.keys()
         hosts = unread | _reached_by_main(layout)
         leaving = sorted((layout.main.members - desired) | layout.emptied)
-        departing = asyncio.gather(*(self._departing(name, layout, hosts, unreachable) for name in leaving))
-        found, replicas = await asyncio.gather(departing, self._replica_status(layout, hosts, desired))
-        table = table_of(layout, desired, dict(zip(leaving, found)), replicas, forgotten)
+        departing = asyncio.gather(
+            *(self._assess_departing_member(name, layout, hosts, unreachable) for name in leaving)
+        )
+        found, replicas = await asyncio.gather(departing, self._read_replica_status(layout, hosts, desired))
+        table = build_member_table(layout, desired, dict(zip(leaving, found)), replicas, forgotten)
         return Observation(_without_links_to_outside(layout), unreachable, table)
 
     async def _prove_quorum(self, view: RabbitView, views: Views) -> RabbitView:
@@ -83,27 +87,29 @@ class ClusterObserver:
         except UnreachableError:
             return replace(view, reached=frozenset())
 
-    async def _with_definitions(self, layout: Layout) -> Layout:
+    async def _with_definitions(self, layout: ClusterGrouping) -> ClusterGrouping:
         """Add the definitions of each cluster if they decide which cluster counts, or whether a lone node may join."""
         views = layout.views.values()
         clusters = {(view.cluster_id, view.members): view for view in views if view.peers}
         if len(clusters) < 2 and not any(view.data or view.definitions for view in views):
             return layout
-        known = dict(zip(clusters, await asyncio.gather(*map(self._definitions, clusters.values()))))
-        return Layout(
+        known = dict(zip(clusters, await asyncio.gather(*map(self._read_definitions, clusters.values()))))
+        return ClusterGrouping(
             {
                 name: replace(view, definitions=known.get((view.cluster_id, view.members), view.definitions))
                 for name, view in layout.responding.items()
             }
         )
 
-    async def _definitions(self, member: RabbitView) -> Optional[frozenset[Definition]]:
+    async def _read_definitions(self, member: RabbitView) -> Optional[frozenset[Definition]]:
         try:
             return await self._queries.definitions(member)
         except UnreachableError:
             return None
 
-    async def _replica_status(self, layout: Layout, hosts: frozenset[str], desired: frozenset[str]) -> ReplicaStatus:
+    async def _read_replica_status(
+        self, layout: ClusterGrouping, hosts: frozenset[str], desired: frozenset[str]
+    ) -> ReplicaStatus:
         """Query the state of the replicas. A lone node whose queues are all idle has no other replicas."""
         if not layout.main.peers and not layout.main.data:
             return ReplicaStatus()
@@ -112,21 +118,21 @@ class ClusterObserver:
         except UnreachableError as error:
             return ReplicaStatus(error=error.reason)
 
-    async def _departing(
-        self, name: str, layout: Layout, hosts: frozenset[str], unreachable: Mapping[str, Unreachable]
-    ) -> Departing:
+    async def _assess_departing_member(
+        self, name: str, layout: ClusterGrouping, hosts: frozenset[str], unreachable: Mapping[str, Unreachable]
+    ) -> DepartingMember:
         witnesses = [view for view in layout.inside.values() if name in view.peers]
         if not witnesses:
-            return Departing("no other member responds")
+            return DepartingMember("no other member responds")
         try:
             # While there is a blocker, nothing is removed and the query may hang.
-            is_blocked = bool(blocker_of(layout).text)
+            is_blocked = bool(find_change_blocker(layout).text)
             only = () if is_blocked else await self._queries.at_risk(witnesses[0], hosts, name, name in layout.emptied)
         except UnreachableError as error:
-            return Departing(f"it is unknown which queues depend on it: {error.reason}", None)
+            return DepartingMember(f"it is unknown which queues depend on it: {error.reason}", None)
         if name in layout.responding:
-            return Departing(messages.RUNS_OUTSIDE, only)
-        return Departing(await self._why_alive(name, unreachable.get(name), witnesses), only)
+            return DepartingMember(messages.RUNS_OUTSIDE, only)
+        return DepartingMember(await self._why_alive(name, unreachable.get(name), witnesses), only)
 
     async def _why_alive(self, name: str, why: Optional[Unreachable], witnesses: Sequence[RabbitView]) -> str:
         """Return why an unresponsive member may still be alive, or an empty string if it is known to be down."""
@@ -146,7 +152,7 @@ class ClusterObserver:
         if len(witnesses) < _WITNESSES:
             return _UNCONFIRMED.format(f"{_WITNESSES} members must probe its host, and only {len(witnesses)} runs")
         for witness in witnesses[:_WITNESSES]:
-            if not await self._confirms_gone(witness, name):
+            if not await self._confirms_node_is_gone(witness, name):
                 return _UNCONFIRMED.format(f"{witness.observer} probed its host and got no clear response")
         return ""
 
@@ -160,27 +166,27 @@ class ClusterObserver:
             return True
         if why.is_down or why.phase != PORT:
             return False
-        return not self._port or await _is_up(name.partition("@")[2], self._epmd_port)
+        return not self._port or await _is_host_up(name.partition("@")[2], self._epmd_port)
 
-    async def _confirms_gone(self, witness: RabbitView, name: str) -> bool:
+    async def _confirms_node_is_gone(self, witness: RabbitView, name: str) -> bool:
         try:
             return await self._queries.is_gone(witness, name)
         except UnreachableError:
             return False
 
 
-def _is_stale(inactive: RabbitView, main: RabbitView) -> bool:
+def _has_stale_member_list(inactive: RabbitView, main: RabbitView) -> bool:
     """Return True if a stopped or booting node lists members that have a quorum and no longer list it."""
     was_forgotten = has_quorum(main) and main.peers and inactive.observer not in main.members
     return bool(was_forgotten and inactive.state in ("stopped", "booting") and inactive.peers & main.members)
 
 
-def _reached_by_main(layout: Layout) -> frozenset[str]:
+def _reached_by_main(layout: ClusterGrouping) -> frozenset[str]:
     main = layout.main
     return layout.running if main.reached is None else main.reached | {main.observer}
 
 
-def _without_links_to_outside(layout: Layout) -> Views:
+def _without_links_to_outside(layout: ClusterGrouping) -> Views:
     """Return the views, in which a member counts as down if the node of its name is not in the cluster."""
     return {
         name: replace(view, down=view.down | view.peers.intersection(layout.outside))
@@ -190,7 +196,7 @@ def _without_links_to_outside(layout: Layout) -> Views:
     }
 
 
-async def _is_up(host: str, port: int) -> bool:
+async def _is_host_up(host: str, port: int) -> bool:
     """Return True if a host accepts or refuses a connection. A host that is down does neither."""
     deadline = asyncio.get_running_loop().time() + HOST_TIMEOUT
     try:

@@ -102,7 +102,7 @@ class RabbitView(View):
         return ".".join(self.version.split(".")[:2])
 
 
-def view_in(observer: str, answer: Any) -> RabbitView:
+def parse_node_status(observer: str, answer: Any) -> RabbitView:
     """Parse the reply of ``node_status.erl``."""
     if _is_tuple(answer, 2) and answer[0] in INACTIVE_STATES:
         return RabbitView(
@@ -119,25 +119,27 @@ def view_in(observer: str, answer: Any) -> RabbitView:
         peers=peers,
         down=peers - parse_node_names(running, "its list of running members"),
         table=TableReport(RABBITMQ, partitions),
-        version=_text_in(version),
+        version=_parse_text(version),
         store=str(store),
-        cluster_id=_text_in(cluster_id),
+        cluster_id=_parse_text(cluster_id),
         drained=drained == "true",
-        alarms=frozenset(map(_text_in, alarms if isinstance(alarms, list) else ())),
+        alarms=frozenset(map(_parse_text, alarms if isinstance(alarms, list) else ())),
     )
 
 
-def with_contents(view: RabbitView, answer: Any) -> RabbitView:
+def with_lone_node_contents(view: RabbitView, answer: Any) -> RabbitView:
     """Add the reply of ``lone_node_contents.erl`` to the view of a node without peers."""
     if answer == "joined":
         raise UnreachableError("it joined a cluster while it was being read")
     if not _is_tuple(answer, 3) or not isinstance(answer[2], list):
         raise UnreachableError("its report of its contents is malformed")
-    data = frozenset(f"{_text_in(kind)} {_text_in(name)}" for kind, name in _rows(answer[0], 2, "data"))
-    return replace(view, data=data, definitions=definitions_in(answer[1]), fingerprints=tuple(answer[2]))
+    data = frozenset(
+        f"{_parse_text(kind)} {_parse_text(name)}" for kind, name in _require_tuple_list(answer[0], 2, "data")
+    )
+    return replace(view, data=data, definitions=parse_definitions(answer[1]), fingerprints=tuple(answer[2]))
 
 
-def with_proof(view: RabbitView, answer: Any) -> RabbitView:
+def with_quorum_proof(view: RabbitView, answer: Any) -> RabbitView:
     """Add the reply of ``prove_quorum.erl`` to the view of a member."""
     if not _is_tuple(answer, 2):
         raise UnreachableError("its proof of a quorum is malformed")
@@ -146,33 +148,40 @@ def with_proof(view: RabbitView, answer: Any) -> RabbitView:
     )
 
 
-def definitions_in(answer: Any) -> frozenset[Definition]:
+def parse_definitions(answer: Any) -> frozenset[Definition]:
     """Parse the reply of ``cluster_definitions.erl``."""
-    rows = _rows(answer, 3, "definitions")
+    rows = _require_tuple_list(answer, 3, "definitions")
     if not all(isinstance(value, int) for _kind, _name, value in rows):
         raise UnreachableError("its list of definitions is malformed")
-    return frozenset(Definition(_text_in(kind), _text_in(name), value) for kind, name, value in rows)
+    return frozenset(Definition(_parse_text(kind), _parse_text(name), value) for kind, name, value in rows)
 
 
-def queues_in(answer: Any) -> tuple[str, ...]:
+def parse_queue_names(answer: Any) -> tuple[str, ...]:
     """Parse a list of queues and streams into names such as ``queue:shop/orders``."""
     return tuple(
-        f"{_text_in(kind)}:{_text_in(host)}/{_text_in(name)}" for kind, host, name in _rows(answer, 3, "queues")
+        f"{_parse_text(kind)}:{_parse_text(host)}/{_parse_text(name)}"
+        for kind, host, name in _require_tuple_list(answer, 3, "queues")
     )
 
 
-def replica_status_in(answer: Any) -> ReplicaStatus:
+def parse_replica_status(answer: Any) -> ReplicaStatus:
     """Parse the reply of ``replica_status.erl``."""
     if not _is_tuple(answer, 3):
         raise UnreachableError("its report of its replicas is malformed")
-    problems, counts = _rows(answer[1], 3, "replicas"), _rows(answer[2], 3, "replica counts")
+    problems, counts = (
+        _require_tuple_list(answer[1], 3, "replicas"),
+        _require_tuple_list(answer[2], 3, "replica counts"),
+    )
     are_numbers = all(isinstance(number, int) for row in counts for number in row[1:])
     if not are_numbers or not all(problem in REPLICA_PROBLEMS for problem, _node, _queue in problems):
         raise UnreachableError("its report of its replicas is malformed")
     return ReplicaStatus(
         parse_node_names(answer[0], "its list of members that lack replicas"),
         tuple(
-            sorted(ReplicaProblem(str(problem), str(node), *queues_in([queue])) for problem, node, queue in problems)
+            sorted(
+                ReplicaProblem(str(problem), str(node), *parse_queue_names([queue]))
+                for problem, node, queue in problems
+            )
         ),
         {str(node): {"queues": queues, "streams": streams} for node, queues, streams in counts},
     )
@@ -182,14 +191,14 @@ def _is_tuple(term: Any, size: int) -> bool:
     return isinstance(term, tuple) and len(term) == size
 
 
-def _rows(term: Any, size: int, what: str) -> list[Any]:
+def _require_tuple_list(term: Any, size: int, what: str) -> list[Any]:
     """Check that a term is a list of tuples of this size."""
     if not isinstance(term, list) or not all(_is_tuple(row, size) for row in term):
         raise UnreachableError(f"its list of {what} is malformed")
     return term
 
 
-def _text_in(term: Any) -> str:
+def _parse_text(term: Any) -> str:
     """Parse a binary, or a string given as a list of bytes."""
     try:
         if isinstance(term, (bytes, list)):

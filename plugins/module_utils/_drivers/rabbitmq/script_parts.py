@@ -28,12 +28,12 @@ def script_call(source: str, purpose: str, **inputs: Any) -> RemoteCall:
     :param inputs: the inputs that the script's file in ``scripts/`` documents. They are sent as terms, never as code. A
         set is sent as a sorted list of node names.
     """
-    call = script(source, {"Script@inputs": {Atom(name): _term(value) for name, value in inputs.items()}})
+    call = script(source, {"Script@inputs": {Atom(name): _to_erlang_term(value) for name, value in inputs.items()}})
     call.text = purpose
     return call
 
 
-def value_of(answer: Any) -> Any:
+def unwrap_query_result(answer: Any) -> Any:
     """Return the value of a query, or raise ``UnreachableError`` if the query failed on the node."""
     if isinstance(answer, BadRpc):
         raise UnreachableError(failure_text(answer))
@@ -49,11 +49,11 @@ def failure_text(error: BadRpc) -> str:
     return f"{call}, as happens while RabbitMQ starts or stops. If it fails again, see the debug log"
 
 
-def milliseconds(seconds: float) -> int:
+def seconds_to_milliseconds(seconds: float) -> int:
     return int(seconds * 1000)
 
 
-def _term(value: Any) -> Any:
+def _to_erlang_term(value: Any) -> Any:
     if isinstance(value, bool):
         return Atom("true" if value else "false")
     if isinstance(value, (set, frozenset)):

@@ -15,13 +15,13 @@ from ..._model.member_table import DEAD, RUNS, SILENT, Details, Entry, MemberTab
 from ..._model.reasons import Reason
 from ..common.beam.table_systems import RABBITMQ
 from . import messages
-from .layout import Layout, has_data, has_quorum, is_cut_off
+from .layout import ClusterGrouping, has_data, has_quorum, is_cut_off
 from .replies import MNESIA, RabbitView, ReplicaStatus
 
 _IF_SLOW = "If the query keeps timing out, raise driver_config.timeout"
 
 
-class Departing(NamedTuple):
+class DepartingMember(NamedTuple):
     """A member that is undesired or has lost its disk.
 
     ``alive``: why it may still be alive, empty if it is known to be down. ``sole_replicas``: what would be lost with
@@ -32,17 +32,17 @@ class Departing(NamedTuple):
     sole_replicas: Optional[tuple[str, ...]] = ()
 
 
-class Blocker(NamedTuple):
+class ChangeBlocker(NamedTuple):
     """Why nothing may be changed now. ``is_partition``: the cause is a partition."""
 
     text: str = ""
     is_partition: bool = False
 
 
-def table_of(
-    layout: Layout,
+def build_member_table(
+    layout: ClusterGrouping,
     desired: frozenset[str],
-    departing: Mapping[str, Departing],
+    departing: Mapping[str, DepartingMember],
     replicas: ReplicaStatus = ReplicaStatus(),  # noqa: B008 - it is immutable
     forgotten: Collection[str] = (),
 ) -> MemberTable:
@@ -51,97 +51,108 @@ def table_of(
     :param forgotten: the nodes with a stale member list, whether RabbitMQ runs on them or not.
     """
     main, inside = layout.main, layout.inside
-    blocker = blocker_of(layout)
-    barred = {
+    blocker = find_change_blocker(layout)
+    unjoinable = {
         **dict.fromkeys(forgotten, (Reason.OTHER_CLUSTER, messages.REJOIN_FORGOTTEN)),
-        **_barred(layout, departing),
+        **_unjoinable_nodes(layout, departing),
     }
-    joinable = frozenset(layout.outside.keys() - barred.keys())
+    joinable = frozenset(layout.outside.keys() - unjoinable.keys())
     return MemberTable(
         RABBITMQ.name,
-        tuple(_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
+        tuple(_table_entry(name, layout, departing.get(name)) for name in sorted(main.members)),
         blocker=blocker.text,
         missing=desired - main.members,
         needs_leader=False,
         is_partitioned=blocker.is_partition,
         needs_replicas=replicas.lacking & layout.running,  # a node that rejoins gets its replicas then
         joinable=joinable,
-        barred=barred,
-        faults=tuple(_faults(replicas, main, joinable & desired)),
-        note="; ".join(_notes(inside.values())),
+        unjoinable=unjoinable,
+        faults=tuple(_describe_queue_faults(replicas, main, joinable & desired)),
+        note="; ".join(_impairment_notes(inside.values())),
         cluster_id=main.cluster_id,
         established=bool(main.peers or main.data) and not layout.rival,
         details={name: Details(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()},
     )
 
 
-def blocker_of(layout: Layout) -> Blocker:
+def find_change_blocker(layout: ClusterGrouping) -> ChangeBlocker:
     """Return the first reason why the member list may be wrong or must not be changed."""
     main, inside = layout.main, layout.inside.values()
     for view in inside:
         if view.table and view.table.partitions:
-            return Blocker(f"{view.observer} reports a partition from {messages.some(view.table.partitions)}", True)
+            return ChangeBlocker(
+                f"{view.observer} reports a partition from {messages.abbreviate_names(view.table.partitions)}", True
+            )
     count, quorum = len(main.members), quorum_of(len(main.members))
     if len(inside) < quorum:
         emptied = layout.emptied if main.store == MNESIA else frozenset()
-        advice = messages.restore_quorum(main.members - layout.running, emptied)
-        return Blocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
+        advice = messages.restore_quorum_advice(main.members - layout.running, emptied)
+        return ChangeBlocker(f"only {len(inside)} of {count} members run, and a quorum is {quorum}. {advice}")
     if not any(map(has_quorum, inside)):
-        return Blocker(f"no member can prove a quorum: {next(_network_faults(layout), 'the member lists differ')}")
+        return ChangeBlocker(
+            f"no member can prove a quorum: {next(_network_faults(layout), 'the member lists differ')}"
+        )
     for view in layout.related.values():
         if view.members != main.members:
-            return Blocker(str(messages.disagreement(view, main)))
+            return ChangeBlocker(str(messages.describe_disagreement(view, main)))
         if view.store != main.store:
-            return Blocker(f"{view.observer} keeps its metadata in {view.store}, and {main.observer} in {main.store}")
+            return ChangeBlocker(
+                f"{view.observer} keeps its metadata in {view.store}, and {main.observer} in {main.store}"
+            )
         if view.table and view.table.partitions is None:
-            return Blocker(f"{view.observer} did not report in time whether it is partitioned")
-    partition = next(iter(_disagreements(layout).values()), "") or next(_network_faults(layout), "")
-    return Blocker(partition, bool(partition))
+            return ChangeBlocker(f"{view.observer} did not report in time whether it is partitioned")
+    partition = next(iter(_disagreeing_nodes(layout).values()), "") or next(_network_faults(layout), "")
+    return ChangeBlocker(partition, bool(partition))
 
 
-def _network_faults(layout: Layout) -> Iterator[str]:
+def _network_faults(layout: ClusterGrouping) -> Iterator[str]:
     """Describe the members that respond to the driver, but not to each other. The most isolated member is first."""
     probed = [view for view in layout.inside.values() if view.reached is not None]
     for view in sorted(probed, key=lambda view: len(view.reached or ())):
-        unreached = (view.peers & layout.running).difference(view.reached or ())
-        if unreached:
-            yield f"{view.observer} cannot reach {messages.some(unreached)}. Repair the network between them"
+        unreachable_peers = (view.peers & layout.running).difference(view.reached or ())
+        if unreachable_peers:
+            peer_names = messages.abbreviate_names(unreachable_peers)
+            yield f"{view.observer} cannot reach {peer_names}. Repair the network between them"
     for view in probed:
         if not view.has_leader:
             yield f"{view.observer} cannot reach a leader of the metadata store. If no election follows, see its log"
 
 
-def _disagreements(layout: Layout) -> dict[str, str]:
+def _disagreeing_nodes(layout: ClusterGrouping) -> dict[str, str]:
     """Return the nodes of the main cluster that disagree with another one on who is a member or who runs."""
     found: dict[str, str] = {}
     for one, other in combinations(layout.related.values(), 2):
-        text = messages.disagreement(one, other)
+        text = messages.describe_disagreement(one, other)
         if text:
             found.setdefault(one.observer, text)
             found.setdefault(other.observer, text)
     return found
 
 
-def _barred(layout: Layout, departing: Mapping[str, Departing]) -> dict[str, tuple[Reason, str]]:
+def _unjoinable_nodes(
+    layout: ClusterGrouping, departing: Mapping[str, DepartingMember]
+) -> dict[str, tuple[Reason, str]]:
     """Return the responding nodes that cannot be brought into the cluster, each with its refusal."""
-    disagreements = _disagreements(layout)
+    disagreements = _disagreeing_nodes(layout)
     if disagreements:
         waiting = dict.fromkeys(layout.outside, f"no node joins while {next(iter(disagreements.values()))}")
         return {name: (Reason.PARTITIONED, text) for name, text in {**waiting, **disagreements}.items()}
     if layout.rival:
-        return dict.fromkeys(layout.views, (Reason.SPLIT, messages.tie(layout.main, layout.rival)))
-    refusals = {name: _refusal(view, layout, departing.get(name)) for name, view in layout.outside.items()}
+        return dict.fromkeys(layout.views, (Reason.SPLIT, messages.describe_tied_clusters(layout.main, layout.rival)))
+    refusals = {name: _join_refusal(view, layout, departing.get(name)) for name, view in layout.outside.items()}
     return {name: refusal for name, refusal in refusals.items() if refusal}
 
 
-def _refusal(view: RabbitView, layout: Layout, departing: Optional[Departing]) -> Optional[tuple[Reason, str]]:
+def _join_refusal(
+    view: RabbitView, layout: ClusterGrouping, departing: Optional[DepartingMember]
+) -> Optional[tuple[Reason, str]]:
     main = layout.main
     if view.peers:
-        return Reason.SPLIT, messages.in_other_cluster(view, main, is_empty=has_data(main) and not has_data(view))
+        return Reason.SPLIT, messages.describe_other_cluster(view, main, is_empty=has_data(main) and not has_data(view))
     if view.definitions and not view.data and main.definitions is None:
         return Reason.NO_ANSWER, f"{main.observer} did not report the definitions to compare. {_IF_SLOW}"
     if view.data or layout.unshared(view):
-        return Reason.DATA, messages.would_lose(view.data, layout.unshared(view), main.definitions or ())
+        return Reason.DATA, messages.describe_loss_on_join(view.data, layout.unshared(view), main.definitions or ())
     if departing and departing.sole_replicas is None:
         return Reason.NO_ANSWER, f"{departing.alive}. {_IF_SLOW}"
     if view.observer not in main.members and view.series != main.series:
@@ -150,7 +161,7 @@ def _refusal(view: RabbitView, layout: Layout, departing: Optional[Departing]) -
     return None
 
 
-def _entry(name: str, layout: Layout, departing: Optional[Departing]) -> Entry:
+def _table_entry(name: str, layout: ClusterGrouping, departing: Optional[DepartingMember]) -> Entry:
     entry = Entry(
         name, name, SILENT, (name, name.partition("@")[2]), sole_replicas=(departing and departing.sole_replicas) or ()
     )
@@ -165,7 +176,7 @@ def _entry(name: str, layout: Layout, departing: Optional[Departing]) -> Entry:
     return entry._replace(state=SILENT if departing.alive else DEAD, why=departing.alive)
 
 
-def _faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) -> Iterator[str]:
+def _describe_queue_faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) -> Iterator[str]:
     """Describe the queues and streams that tolerate fewer failures than their replicas suggest."""
     if replicas.error:
         yield f"the state of the quorum queues and streams is unknown: {replicas.error}. {_IF_SLOW}"
@@ -179,10 +190,10 @@ def _faults(replicas: ReplicaStatus, main: RabbitView, joining: frozenset[str]) 
         for one in replicas.problems
         if one.node not in joining and not (one.problem == "missing" and one.node in replicas.lacking)
     )
-    yield from messages.replica_faults(problems, main.version)
+    yield from messages.describe_replica_faults(problems, main.version)
 
 
-def _notes(views: Collection[RabbitView]) -> Iterator[str]:
+def _impairment_notes(views: Collection[RabbitView]) -> Iterator[str]:
     """Describe what impairs the cluster without lowering the number of failures that it tolerates."""
     alarms = sorted(frozenset().union(*(view.alarms for view in views)))
     if alarms:
@@ -192,4 +203,5 @@ def _notes(views: Collection[RabbitView]) -> Iterator[str]:
         yield f"the members run different releases: {', '.join(versions)}"
     drained = [view.observer for view in views if view.drained]
     if drained:
-        yield f"{messages.some(drained)}: in maintenance mode, which serves no clients until rabbitmq-upgrade revive"
+        drained_names = messages.abbreviate_names(drained)
+        yield f"{drained_names}: in maintenance mode, which serves no clients until rabbitmq-upgrade revive"

@@ -12,8 +12,8 @@ from ..._erldist.connection import NodeConnection
 from ..._erldist.terms import Atom
 from ..common.beam.query import ViewQuery
 from .generated_scripts import LONE_NODE_CONTENTS, NODE_STATUS
-from .replies import RUNNING, RabbitView, view_in, with_contents
-from .script_parts import LISTING_TIME, script_call, value_of
+from .replies import RUNNING, RabbitView, parse_node_status, with_lone_node_contents
+from .script_parts import LISTING_TIME, script_call, unwrap_query_result
 
 _PARTITIONS = 2000
 """Milliseconds for RabbitMQ's node monitor to report partitions."""
@@ -32,9 +32,9 @@ class RabbitQuery(ViewQuery):
         self._timeout = timeout
 
     async def view(self, connection: NodeConnection, answers: Sequence[CallResult]) -> RabbitView:
-        view = view_in(connection.name, value_of(answers[0]))
+        view = parse_node_status(connection.name, unwrap_query_result(answers[0]))
         if view.peers or view.state != RUNNING:
             return view
         call = script_call(LONE_NODE_CONTENTS, "the query for its contents", store=Atom(view.store))
         (contents,) = await connection.call_all([call], self._timeout + LISTING_TIME)
-        return with_contents(view, value_of(contents))
+        return with_lone_node_contents(view, unwrap_query_result(contents))

@@ -38,15 +38,15 @@ class DataTableRules(VotingRules):
             return
         seed = next((entry.name for entry in table.running if entry.name in wanted), None)
         for node in sorted(wanted):
-            if node in table.barred:
-                yield refuse_connect(node, *table.barred[node])
+            if node in table.unjoinable:
+                yield refuse_connect(node, *table.unjoinable[node])
             elif node in table.joinable:
                 obstacle = self._join_obstacle(node, seed, discovery, observation)
                 join = Action(CONNECT, node, Reason.MISSING, seed, detail=f"{seed} does not list it as running")
                 yield refuse_connect(node, *obstacle) if obstacle else join
             elif node not in table.by_name:
                 yield refuse_connect(node, Reason.NO_ANSWER, "it is not a member, and cannot join until it responds")
-        for node in sorted((table.needs_replicas & wanted).difference(table.barred)):
+        for node in sorted((table.needs_replicas & wanted).difference(table.unjoinable)):
             obstacle = self.removal_blocker(observation)
             detail = f"it has no replica of some {self.replicated}"
             add_replicas = Action(CONNECT, node, Reason.MISSING, member_to_call(table, node), detail=detail)
@@ -58,7 +58,7 @@ class DataTableRules(VotingRules):
         return Operation.ADD_REPLICA if table and node in table.needs_replicas else Operation.JOIN
 
     def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        return self._last_replica(name, observation) or super().member_obstacle(name, observation)
+        return self._last_replica_obstacle(name, observation) or super().member_obstacle(name, observation)
 
     def accepts_loss_of(self, name: str) -> bool:
         """Return True if the policy accepts the loss of this data, such as ``queue:shop/orders``."""
@@ -68,27 +68,27 @@ class DataTableRules(VotingRules):
         self, node: str, seed: Optional[str], discovery: Discovery, observation: Observation
     ) -> Optional[Obstacle]:
         """Return why a node that has nothing to lose does not join now."""
-        obstacle = self.removal_blocker(observation) or self._last_replica(node, observation)
+        obstacle = self.removal_blocker(observation) or self._last_replica_obstacle(node, observation)
         if not obstacle and not seed:
             return Obstacle(
                 Reason.NO_ANSWER, "the source lists no ready member that responds, so there is none to join"
             )
         return obstacle or _may_be_a_second_cluster(discovery, observation)
 
-    def _last_replica(self, name: str, observation: Observation) -> Optional[Obstacle]:
+    def _last_replica_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
         """Return the refusal if the cluster would lose data with this member."""
         entry = observation.member_table.by_name.get(name) if observation.member_table else None
         return last_replica_obstacle(entry.sole_replicas, self.accept_loss) if entry else None
 
-    def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def _guard_obstacle(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         table = observation.member_table
         if not table or action.observer not in table.alive:
             return Obstacle(Reason.CHANGING, f"{action.observer}, which was to make the change, no longer responds")
         if action.kind != CONNECT:
-            return super()._held_back(action, observation)
+            return super()._guard_obstacle(action, observation)
         if action.node not in table.joinable | table.needs_replicas:
             return Obstacle(Reason.CHANGING, "it has stopped responding, received data or joined a cluster meanwhile")
-        return self.removal_blocker(observation) or self._last_replica(action.node, observation)
+        return self.removal_blocker(observation) or self._last_replica_obstacle(action.node, observation)
 
 
 def _may_be_a_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:

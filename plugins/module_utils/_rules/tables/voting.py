@@ -35,15 +35,15 @@ class VotingRules(Rules):
     min_tolerance: int = 0
     drain: bool = False
 
-    def is_settled(self, asked: str, observation: Observation) -> bool:
-        """Return True if a change that was requested from the member ``asked`` can no longer happen.
+    def is_settled(self, called_member: str, observation: Observation) -> bool:
+        """Return True if a change that was requested from the member ``called_member`` can no longer happen.
 
         A later request has been committed, so only an unresponsive member could still forward the change.
         """
         table = observation.member_table
         if not table or table.blocker:
             return False
-        entry = next((one for one in table.entries if asked in (one.id, one.name)), None)
+        entry = next((one for one in table.entries if called_member in (one.id, one.name)), None)
         return not entry or entry.state in _NO_REQUEST_IN_FLIGHT
 
     def additions(
@@ -60,8 +60,8 @@ class VotingRules(Rules):
                 continue  # it is a member under another name, or no member could reach it
             if table and node in table.foreign_nodes:
                 yield refuse_connect(node, Reason.OTHER_CLUSTER, table.foreign_nodes[node])
-            elif table and node in table.barred:
-                yield refuse_connect(node, *table.barred[node])
+            elif table and node in table.unjoinable:
+                yield refuse_connect(node, *table.unjoinable[node])
             elif entry and entry.state == UNSTARTED:
                 yield refuse_connect(node, Reason.AWAITING_START, entry.start_instructions)
             elif entry and (entry.voter or entry.state != RUNS or entry.peer_problem):
@@ -198,10 +198,10 @@ class VotingRules(Rules):
 
     def guard(self, stage: Stage, observation: Observation) -> Mapping[Action, Obstacle]:
         """Return the actions of a later stage that a new observation no longer allows."""
-        found = {action: self._held_back(action, observation) for action in stage}
+        found = {action: self._guard_obstacle(action, observation) for action in stage}
         return {action: obstacle for action, obstacle in found.items() if obstacle}
 
-    def _held_back(self, action: Action, observation: Observation) -> Optional[Obstacle]:
+    def _guard_obstacle(self, action: Action, observation: Observation) -> Optional[Obstacle]:
         if action.operation == Operation.UPDATE_PEER_URL:
             return self.removal_blocker(observation)
         if action.kind == CONNECT:

@@ -21,7 +21,9 @@ from .programs import safe_line
 _MAX_REASONS = 10
 
 
-def discovery_of(entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], doubts: Sequence[str]) -> Discovery:
+def discovery_from_entries(
+    entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], doubts: Sequence[str]
+) -> Discovery:
     """Parse the entries.
 
     :param entries: pairs of an entry's label in messages, and the entry.
@@ -31,7 +33,7 @@ def discovery_of(entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], 
     seen: dict[str, tuple[Node, str]] = {}
     for label, entry in entries:
         try:
-            node = _node(label, entry, config["node_basename"], bool(config["verbatim"]))
+            node = _parse_listed_node(label, entry, config["node_basename"], bool(config["verbatim"]))
         except OptionError as error:
             reasons.append(f"{label} is skipped: {safe_line(str(error).replace(label, '', 1).lstrip('.: '))}")
             continue
@@ -52,7 +54,7 @@ def discovery_of(entries: Iterable[tuple[str, Any]], config: Mapping[str, Any], 
     return Discovery.partial(nodes, reasons) if reasons else Discovery.complete(nodes)
 
 
-def _node(label: str, entry: Any, basename: Optional[str], verbatim: bool) -> Node:
+def _parse_listed_node(label: str, entry: Any, basename: Optional[str], verbatim: bool) -> Node:
     """Parse one entry, and prefix a name that has no ``@`` with the basename.
 
     :raises OptionError: the entry is invalid.

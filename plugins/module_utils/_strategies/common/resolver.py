@@ -119,7 +119,7 @@ class QueryResult:
     received: Mapping[str, ReceivedAnswer] = field(default_factory=dict)
     deadline: float = 0.0
 
-    def discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
+    def build_discovery(self, nodes: Sequence[Node], left_out: Sequence[str] = ()) -> Discovery:
         """Build the discovery from the nodes.
 
         If a query failed or a record was skipped, it is partial, or failed if there are no nodes.

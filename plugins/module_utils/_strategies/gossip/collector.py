@@ -82,7 +82,7 @@ class HeartbeatCollector:
             return
         self._add_name(name, address)
 
-    def discovery(self, where: str, seconds: float, dropped: int) -> Discovery:
+    def build_discovery(self, where: str, seconds: float, dropped: int) -> Discovery:
         """Build the discovery from the packets collected so far.
 
         :param where: describes the address that was listened on.

@@ -58,7 +58,7 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
         except OSError as error:
             raise DiscoveryError(f"listening on {channel} failed: {error.strerror}") from error
         lost = dropped_packets(sock)
-    return collector.discovery(str(channel), config["listen"], lost)
+    return collector.build_discovery(str(channel), config["listen"], lost)
 
 
 def _listen(sock: socket.socket, seconds: float, collector: HeartbeatCollector) -> None:

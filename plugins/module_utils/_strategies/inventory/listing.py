@@ -62,20 +62,27 @@ _LENIENT_PERMISSIONS = re.compile(
 )
 
 
-class Listing(NamedTuple):
+class HostListing(NamedTuple):
     """The variables of each selected host, and the reasons why hosts may be missing."""
 
     hosts: Mapping[str, Mapping[str, Any]]
     doubts: list[str]
 
 
-def list_hosts(config: Mapping[str, Any]) -> Listing:
+def list_hosts(config: Mapping[str, Any]) -> HostListing:
     """Read the sources, bypassing their cache.
 
     :raises DiscoveryError: a source is missing or cannot be parsed, the pattern matches nothing, or the time ran out.
     """
     # Without --output, ansible-core 2.22 masks every value from an encrypted file, including addresses.
-    argv = [_find_program(), "--list", "--output=/dev/stdout", "--flush-cache", "-vvv", f"--limit={config['hosts']}"]
+    argv = [
+        _find_ansible_inventory(),
+        "--list",
+        "--output=/dev/stdout",
+        "--flush-cache",
+        "-vvv",
+        f"--limit={config['hosts']}",
+    ]
     argv += [f"--inventory={path}" for path in _source_paths(config)]
     argv += [f"--vault-id={vault_id}" for vault_id in config["vault_ids"] or ()]
     done = run_program(_PROGRAM, argv, config["timeout"], config["ansible_directory"], _MAX_OUTPUT_BYTES, _SETTINGS)
@@ -84,19 +91,19 @@ def list_hosts(config: Mapping[str, Any]) -> Listing:
         raise DiscoveryError(_failure_reason(done.failure, messages))
     # The verbose log precedes the JSON document, in which only the outer braces are not indented.
     log, brace, document = done.stdout.decode(errors="replace").rpartition("\n{\n")
-    hosts = _hosts_in(brace + document)
-    doubts = list(_warnings(messages))
+    hosts = _parse_hosts(brace + document)
+    doubts = list(_reasons_from_warnings(messages))
     if done.is_stderr_cut:
         doubts.append(f"{_PROGRAM} printed too many warnings to check. Run it by hand, and fix them")
     parsed = _PARSED.findall(log)
     if not parsed:
         doubts.append(f"{_PROGRAM} did not report which sources it parsed. Use a supported version of ansible-core")
     for path, plugin in parsed:
-        doubts += _check_source(path, plugin.rpartition(".")[2])
-    return Listing(hosts, doubts)
+        doubts += _source_file_problems(path, plugin.rpartition(".")[2])
+    return HostListing(hosts, doubts)
 
 
-def _find_program() -> str:
+def _find_ansible_inventory() -> str:
     """Return the ``ansible-inventory`` of the running Ansible if there is one, or else the one on PATH."""
     own = [os.path.dirname(path) for path in (*sys.argv[:1], sys.executable) if path and os.path.isabs(path)]
     found = shutil.which(_PROGRAM, path=os.pathsep.join([*own, *os.get_exec_path()]))
@@ -131,7 +138,7 @@ def _failure_reason(failure: str, messages: str) -> str:
     return f"{_PROGRAM} {failure}" + (f": {reason}" if reason else "")
 
 
-def _hosts_in(document: str) -> dict[str, Mapping[str, Any]]:
+def _parse_hosts(document: str) -> dict[str, Mapping[str, Any]]:
     try:
         groups = json.loads(document)
         variables = groups.pop("_meta")["hostvars"]
@@ -142,13 +149,13 @@ def _hosts_in(document: str) -> dict[str, Mapping[str, Any]]:
         raise DiscoveryError(f"{_PROGRAM} printed invalid or incomplete JSON. Run it by hand to see why") from None
 
 
-def _warnings(messages: str) -> Iterator[str]:
+def _reasons_from_warnings(messages: str) -> Iterator[str]:
     """Yield a reason for each warning. Only its first line is shown, since the others may quote secrets in a file."""
     for line in dict.fromkeys(_MESSAGE.findall(messages) or messages.splitlines()[:1]):
         yield f"{_PROGRAM} printed a warning, so hosts may be missing: {safe_line(line)}"
 
 
-def _check_source(path: str, plugin: str) -> Iterator[str]:
+def _source_file_problems(path: str, plugin: str) -> Iterator[str]:
     """Yield the doubts about a source file that Ansible parsed without a warning.
 
     :raises DiscoveryError: the file's own plugin failed. Ansible hides that if a later plugin accepts the file, as

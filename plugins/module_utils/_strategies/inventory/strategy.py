@@ -13,7 +13,7 @@ from ..._model.endpoints import parse_endpoint, parse_port
 from ..._model.errors import OptionError
 from ..._model.nodes import NODE_STATES, NOT_READY, Discovery
 from ..._model.options import BASENAME_OPTIONS, Option, StrategyOptions, seconds
-from ..common.listed_nodes import discovery_of
+from ..common.listed_nodes import discovery_from_entries
 from .listing import list_hosts
 
 _DEFAULT_ADDRESS = "ansible_host"
@@ -56,10 +56,10 @@ def discover(config: Mapping[str, Any], attempt: int) -> Discovery:
     :raises DiscoveryError: see :func:`list_hosts`.
     """
     hosts, doubts = list_hosts(config)
-    return discovery_of_hosts(hosts, config, doubts)
+    return discovery_from_hosts(hosts, config, doubts)
 
 
-def discovery_of_hosts(
+def discovery_from_hosts(
     hosts: Mapping[str, Mapping[str, Any]], config: Mapping[str, Any], doubts: list[str]
 ) -> Discovery:
     """Turn hosts into nodes. A host that cannot become a node makes the discovery partial."""
@@ -78,7 +78,7 @@ def discovery_of_hosts(
             reasons.append(f"{label} counts as {NOT_READY}: {error}")
             entry["state"] = NOT_READY
         entries.append((label, entry))
-    return discovery_of(entries, config, reasons)
+    return discovery_from_entries(entries, config, reasons)
 
 
 class _Host:
@@ -96,9 +96,9 @@ class _Host:
         :raises ValueError: a chosen variable is missing or invalid.
         """
         variable = config["address_variable"] or self._default_address_variable(any_has_address)
-        address = self._text(variable)
-        port = self._port(config["port_variable"])
-        name = self._text(config["name_variable"]) if config["name_variable"] else None
+        address = self._variable_as_text(variable)
+        port = self._read_port(config["port_variable"])
+        name = self._variable_as_text(config["name_variable"]) if config["name_variable"] else None
         if config["verbatim"]:
             return {"name": name or address, "address": address, "port": port, "attributes": self._attributes}
         try:
@@ -114,7 +114,7 @@ class _Host:
 
         :raises ValueError: the variable is missing, or its value is not a state.
         """
-        state = self._text(variable) if variable else None
+        state = self._variable_as_text(variable) if variable else None
         if state is not None and state not in NODE_STATES:
             raise ValueError(f"{variable} is not one of {', '.join(NODE_STATES)}. Map its values with compose")
         return state
@@ -127,13 +127,13 @@ class _Host:
             raise ValueError(f"it has no {_DEFAULT_ADDRESS}, unlike other hosts, and its name has no domain. Set it")
         return _HOST_NAME
 
-    def _port(self, variable: Optional[str]) -> Optional[int]:
-        port = parse_port(self._text(variable)) if variable else None
+    def _read_port(self, variable: Optional[str]) -> Optional[int]:
+        port = parse_port(self._variable_as_text(variable)) if variable else None
         if variable and port is None:
             raise ValueError(f"{variable} is not a port from 1 to 65535")
         return port
 
-    def _text(self, variable: str) -> str:
+    def _variable_as_text(self, variable: str) -> str:
         """Return a variable as text, and record it as an attribute. Dots in its name select keys of a dictionary."""
         value: Any = self._variables
         for key in [variable] if variable in self._variables else variable.split("."):

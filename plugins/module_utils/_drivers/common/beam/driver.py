@@ -11,7 +11,7 @@ from ...._model.errors import OptionError
 from ...._model.names import check_node_name
 from ...._model.nodes import Node
 from ...._model.observation import Observation
-from ...._model.options import Option, StrategyOptions, count, overridden_ports, port, seconds
+from ...._model.options import Option, StrategyOptions, count, overridden_port_warnings, port, seconds
 from ...base import Driver
 from ..polling import observe_until_settled
 from ..tls_config import TLS
@@ -46,7 +46,7 @@ def check_source(config: Mapping[str, Any], strategy: str, options: StrategyOpti
 
 def check_nodes(config: Mapping[str, Any], nodes: Sequence[Node]) -> list[str]:
     """Return a warning if ``port`` overrides the ports in a static list."""
-    return overridden_ports("port", config["port"], {node.name: node.known_port for node in nodes})
+    return overridden_port_warnings("port", config["port"], {node.name: node.known_port for node in nodes})
 
 
 class BeamDriver(Driver):

@@ -79,7 +79,7 @@ def test_drivers_refer_only_to_options_that_exist() -> None:
             assert set(options.options[options.other_driver].choices) <= set(drivers.NAMES)
 
 
-def test_capabilities_of_strategies() -> None:
+def test_each_capability_is_declared_by_the_expected_strategies() -> None:
     def strategies_with(capability: str) -> set[str]:
         return {name for name in strategies.NAMES if getattr(strategies.options_of(name), capability)}
 

@@ -118,7 +118,7 @@ def test_an_error_names_the_option_and_the_value(params, option, expected) -> No
 @pytest.mark.parametrize(
     "bad", ["app", "@host", "app@", "app@.", "app@a b", "a/b@c", "app@" + "h" * 260, 7, None, "{{ x }}@h"]
 )
-def test_malformed_node_names(bad) -> None:
+def test_malformed_node_name_is_rejected(bad) -> None:
     with pytest.raises(OptionError, match="config.nodes"):
         check_node_name("config.nodes[0]", bad)
 
@@ -126,7 +126,7 @@ def test_malformed_node_names(bad) -> None:
 @pytest.mark.parametrize(
     "good", ["app@10.0.0.1", "app@fd00::1", "a_b-c@host.example.net", "app@host", "app@fe80::1%eth0"]
 )
-def test_well_formed_node_names(good) -> None:
+def test_well_formed_node_name_is_accepted(good) -> None:
     assert check_node_name("config.nodes[0]", good) == good
 
 

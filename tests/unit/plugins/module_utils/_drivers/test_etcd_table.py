@@ -17,12 +17,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.m
     is_foreign,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.driver import OPTIONS
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import Layout
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import connected_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.layout import MemberAddressing
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.replies import parse_connected_peers
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.etcd.table_builder import (
     MemberStatus,
     Snapshot,
-    annotated,
+    annotate_table,
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.member_table import (
     DEAD,
@@ -62,8 +62,8 @@ def table(snapshot: Snapshot) -> MemberTable:
     assert all(is_foreign(one, snapshot.main) for one in snapshot.foreign_nodes.values())
     assert not any(is_foreign(one, snapshot.main) for one in snapshot.reports.values())
     desired = snapshot.reports.keys() | snapshot.silent.keys() | snapshot.foreign_nodes.keys()
-    layout = Layout(dict.fromkeys(OPTIONS.names), snapshot.main.members)
-    return annotated(snapshot.table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired})
+    layout = MemberAddressing(dict.fromkeys(OPTIONS.names), snapshot.main.members)
+    return annotate_table(snapshot.table("etcd", desired), snapshot, layout, {name: Node(name) for name in desired})
 
 
 def names(found: MemberTable) -> Mapping[str, str]:
@@ -230,7 +230,9 @@ def test_connected_peers_are_parsed_from_the_metrics() -> None:
     lines = [
         f'etcd_network_active_peers{{Local="1",Remote="{remote}"}} {active}' for remote, active in (("ab", 1), ("2", 0))
     ]
-    assert connected_in("\n".join(["# HELP etcd_network_active_peers …", *lines, "etcd_server_has_leader 1"])) == {"ab"}
+    assert parse_connected_peers(
+        "\n".join(["# HELP etcd_network_active_peers …", *lines, "etcd_server_has_leader 1"])
+    ) == {"ab"}
 
 
 def test_display_name_is_the_same_whether_or_not_the_source_lists_the_member() -> None:
@@ -283,9 +285,9 @@ def test_member_without_a_dns_record_is_not_a_differently_named_node_that_refuse
 
 def test_member_is_unreachable_for_its_peers_only_if_no_voter_is_connected_to_it() -> None:
     snapshot = snapshot_of({"a": report(1), "b": report(2), "c": report(3)})
-    assert replace(snapshot, connected={"1": {"2"}, "2": {"1"}, "3": {"1", "2"}}).unreached == {"3"}
-    assert not replace(snapshot, connected={"1": {"2"}, "2": {"1", "3"}, "3": {"1", "2"}}).unreached
-    assert not snapshot.unreached, "no metrics were read"
+    assert replace(snapshot, connected={"1": {"2"}, "2": {"1"}, "3": {"1", "2"}}).cut_off_ids == {"3"}
+    assert not replace(snapshot, connected={"1": {"2"}, "2": {"1", "3"}, "3": {"1", "2"}}).cut_off_ids
+    assert not snapshot.cut_off_ids, "no metrics were read"
 
 
 def test_only_voter_can_report_its_learner_as_dead() -> None:

@@ -20,10 +20,12 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.b
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.common.beam.table_systems import RABBITMQ
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import change_results
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq import changes as changes_module
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.change_results import problem_in
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.change_results import (
+    parse_change_problem,
+)
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.changes import Changes
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.cluster_queries import ClusterQueries
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import Layout, Views
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.layout import ClusterGrouping, Views
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.observe import ClusterObserver
 from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.replies import (
     KHEPRI,
@@ -32,13 +34,13 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq
     RabbitView,
     ReplicaProblem,
     ReplicaStatus,
-    queues_in,
-    replica_status_in,
-    view_in,
-    with_contents,
-    with_proof,
+    parse_node_status,
+    parse_queue_names,
+    parse_replica_status,
+    with_lone_node_contents,
+    with_quorum_proof,
 )
-from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import value_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._drivers.rabbitmq.script_parts import unwrap_query_result
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.errors import BadRpc
 from ansible_collections.selfheal.cluster.plugins.module_utils._erldist.terms import Atom
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import UnreachableError
@@ -259,7 +261,7 @@ def test_script_that_adds_replicas_is_given_the_members_that_are_down_too() -> N
     views = clustered(A, B, C)
     del views[C]
     with patch.object(changes_module, "script_call") as script_call:
-        asyncio.run(changes.make(Action(CONNECT, B, Reason.MISSING, A), Layout(views)))
+        asyncio.run(changes.make(Action(CONNECT, B, Reason.MISSING, A), ClusterGrouping(views)))
     inputs = script_call.call_args.kwargs
     assert (inputs["members"], inputs["listed"]) == ({A, B}, {A, B, C})
 
@@ -308,18 +310,18 @@ def test_alarms_and_mixed_releases_are_warnings() -> None:
 
 def test_change_fails_if_the_member_that_was_to_make_it_is_gone() -> None:
     changes = Changes(cast(BeamMembers, None), cast(ClusterQueries, None), grow=False, may_lose=lambda _queue: False)
-    outcome = asyncio.run(changes.make(Action(PRUNE, C, Reason.NOT_DESIRED, A), Layout(clustered(B, C))))
+    outcome = asyncio.run(changes.make(Action(PRUNE, C, Reason.NOT_DESIRED, A), ClusterGrouping(clustered(B, C))))
     assert isinstance(outcome, Failed)
     assert A in outcome.reason
 
 
 def test_replies_are_parsed() -> None:
-    view = view_in(A, STATUS)
+    view = parse_node_status(A, STATUS)
     assert (view.peers, view.down, view.series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
-    own = with_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
+    own = with_lone_node_contents(view, ([(b"queue", b"orders in /")], [(b"user", b"ann", 7)], [9]))
     assert (own.data, own.definitions, own.fingerprints) == (MESSAGES, {Definition("user", "ann", 7)}, (9,))
-    replicas = replica_status_in(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
+    replicas = parse_replica_status(([Atom(A)], [("stopped", Atom(B), (b"queue", b"/", b"orders"))], [(Atom(B), 7, 1)]))
     assert replicas == ReplicaStatus(frozenset({A}), (ReplicaProblem("stopped", B, "queue://orders"),))
     assert replicas.held == {B: {"queues": 7, "streams": 1}}
 
@@ -327,15 +329,15 @@ def test_replies_are_parsed() -> None:
 @pytest.mark.parametrize(
     ("parse", "replies"),
     [
-        (lambda reply: view_in(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
+        (lambda reply: parse_node_status(A, reply), ["stopped", ("other", []), STATUS[:-1], (7, *STATUS[1:])]),
         (
-            lambda reply: with_contents(view_in(A, STATUS), reply),
+            lambda reply: with_lone_node_contents(parse_node_status(A, STATUS), reply),
             ["joined", ([], [], 1), ([b"orders"], [], []), ([], [(b"user", b"ann", b"7")], [])],
         ),
-        (lambda reply: with_proof(view_in(A, STATUS), reply), [(["x"], "true")]),
-        (queues_in, [[(b"queue", b"/")]]),
+        (lambda reply: with_quorum_proof(parse_node_status(A, STATUS), reply), [(["x"], "true")]),
+        (parse_queue_names, [[(b"queue", b"/")]]),
         (
-            replica_status_in,
+            parse_replica_status,
             [(["x"], [], []), ([], [b"orders"], []), ([], [("odd", A, (b"", b"", b""))], []), ([], [], [(A, b"7", 1)])],
         ),
     ],
@@ -348,13 +350,13 @@ def test_malformed_reply_makes_the_node_unreachable(parse: Any, replies: list[An
 
 
 def test_change_results_name_their_facts() -> None:
-    assert problem_in("ok", A) is problem_in(("ok", "already_member"), A) is None
+    assert parse_change_problem("ok", A) is parse_change_problem(("ok", "already_member"), A) is None
     assert change_results.is_already_forgotten(("failed", ("error", ("not_a_cluster_node", b"..."))))
-    assert "2 of its clients" in problem_in(("clients", 2), A).reason
-    assert "stream:shop/log" in problem_in(("behind", [(b"stream", b"shop", b"log")]), A).reason
-    assert "running" in problem_in(("error", ("failed_to_remove_node", B, "rabbit_still_running")), A).reason
-    assert f"log of {A}" in problem_in(("error", "unheard_of"), A).reason
-    assert isinstance(problem_in(("badrpc", "timeout"), A), Unknown)
+    assert "2 of its clients" in parse_change_problem(("clients", 2), A).reason
+    assert "stream:shop/log" in parse_change_problem(("behind", [(b"stream", b"shop", b"log")]), A).reason
+    assert "running" in parse_change_problem(("error", ("failed_to_remove_node", B, "rabbit_still_running")), A).reason
+    assert f"log of {A}" in parse_change_problem(("error", "unheard_of"), A).reason
+    assert isinstance(parse_change_problem(("badrpc", "timeout"), A), Unknown)
 
 
 def test_no_erlang_term_reaches_a_user() -> None:
@@ -364,11 +366,11 @@ def test_no_erlang_term_reaches_a_user() -> None:
     documented = "".join(re.findall(r"%% Result\n(.*?)%% Steps", headers, re.DOTALL))
     atoms = set(re.findall(r"^%%   ([a-z_]+)  ", documented, re.MULTILINE))
     assert {"still_a_member", "no_leader", "aborted"} <= atoms
-    unknown = problem_in("unheard_of", A)
-    assert all(problem_in(atom, A) != unknown for atom in atoms)
+    unknown = parse_change_problem("unheard_of", A)
+    assert all(parse_change_problem(atom, A) != unknown for atom in atoms)
     for result in (*atoms, ("not_stopped", ("badrpc", "a_b")), ("failed", ("badmatch", ("error", "a_b")))):
-        assert not re.search("[a-z]_[a-z]|bad", problem_in(result, A).reason), result
+        assert not re.search("[a-z]_[a-z]|bad", parse_change_problem(result, A).reason), result
     with pytest.raises(UnreachableError) as failure:
-        value_of(BadRpc(f"the status query failed on {A}: case_clause"))
+        unwrap_query_result(BadRpc(f"the status query failed on {A}: case_clause"))
     assert A in failure.value.reason
     assert "case_clause" not in failure.value.reason

@@ -140,7 +140,7 @@ def test_only_a_temporary_refusal_is_retried(errors: list[str], outcome: Outcome
     assert [(step.via, step.member) for step in driver.steps] == [(NODES[0], FIVE[4])] * calls
 
 
-def test_retries_end() -> None:
+def test_change_fails_if_every_retry_is_refused() -> None:
     assert performed(Simulated(errors=["busy"] * 1000)) == Failed("busy")
 
 

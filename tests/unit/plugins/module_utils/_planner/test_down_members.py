@@ -62,7 +62,7 @@ def test_halves_that_report_each_other_unreachable_are_two_islands() -> None:
     found = plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, GOSSIP)
     assert found.islands == ((name(1), name(2)), (name(3), name(4)))
     assert verdicts(found, "connect") == {(name(1), name(3), "island")}
-    after = GOSSIP.predict(found, Observation(views))
+    after = GOSSIP.predict_observation(found, Observation(views))
     assert {view.linked for view in after.views.values()} == {names(1, 2, 3, 4) - {name(n)} for n in (1, 2, 3, 4)}
     pairwise = plan(discovered(1, 2, 3, 4), Observation(views), AT_ONCE, IRREVERSIBLE)
     assert len(pairwise.connects) == 4
@@ -70,10 +70,10 @@ def test_halves_that_report_each_other_unreachable_are_two_islands() -> None:
 
 def test_prediction_keeps_down_members_and_drops_pruned_members() -> None:
     doubtful = plan(discovered(1, 2, 3), observed(n1=(4,)), AT_ONCE, IRREVERSIBLE)
-    kept = IRREVERSIBLE.predict(doubtful, observed(n1=(4,)))
+    kept = IRREVERSIBLE.predict_observation(doubtful, observed(n1=(4,)))
     assert kept.views[name(1)].down == names(4)
     found = plan(discovered(1, 2, 3), ALL_REPORT_4_DOWN, AT_ONCE, IRREVERSIBLE)
-    assert IRREVERSIBLE.predict(found, ALL_REPORT_4_DOWN).members == names(1, 2, 3)
+    assert IRREVERSIBLE.predict_observation(found, ALL_REPORT_4_DOWN).members == names(1, 2, 3)
 
 
 def test_diagram_shows_no_links_to_a_down_member() -> None:

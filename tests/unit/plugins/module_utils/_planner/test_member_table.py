@@ -301,7 +301,7 @@ def test_minority_source_removes_a_dead_member_only_if_it_lists_replacements() -
 def test_nodes_of_another_cluster_are_not_replacements_for_a_dead_member() -> None:
     desired = ["kv1", "kv4", "kv5"]
     observation = _cluster(3, dead="kv3").observe(desired)
-    table = replace(observation.member_table, barred={"kv4": (Reason.SPLIT, "it is in another cluster")})
+    table = replace(observation.member_table, unjoinable={"kv4": (Reason.SPLIT, "it is in another cluster")})
     found = plan(
         Discovery.complete(map(Node, desired)),
         replace(observation, member_table=table),

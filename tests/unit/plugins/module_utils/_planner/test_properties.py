@@ -128,7 +128,7 @@ def test_successful_plan_leaves_nothing_to_do(scenario) -> None:
     first = plan(discovery, reachable, policy, rules)
     if any(action.refused == "connect" for action in first.refusals):
         return
-    after = rules.predict(first, reachable)
+    after = rules.predict_observation(first, reachable)
     again = plan(discovery, after, policy, rules)
     absent = discovery.names - frozenset(observation.views)
     assert not [action for action in again.connects if action.node not in absent]
@@ -142,7 +142,7 @@ def test_successful_plan_leaves_nothing_to_do(scenario) -> None:
 def test_transitive_plan_connects_every_responding_wanted_node(scenario) -> None:
     discovery, observation, policy, rules = scenario[:4]
     found = plan(discovery, observation, policy, rules)
-    after = rules.predict(found, observation)
+    after = rules.predict_observation(found, observation)
     wanted = {
         node.name
         for node in discovery.nodes

@@ -194,7 +194,7 @@ def test_pruned_node_that_still_responds_is_ignored() -> None:
 @pytest.mark.parametrize(
     ("max_prune", "members", "limit"), [("34%", 5, 1), ("34%", 2, 1), ("34%", 9, 3), ("3", 100, 3), ("0%", 9, 0)]
 )
-def test_prune_limit(max_prune, members, limit) -> None:
+def test_prune_limit_follows_max_prune_and_member_count(max_prune, members, limit) -> None:
     assert Policy(max_prune=max_prune).prune_limit(members) == limit
 
 

@@ -34,7 +34,7 @@ def collector() -> HeartbeatCollector:
 
 
 def result(collector: HeartbeatCollector, dropped: int = 0) -> Discovery:
-    return collector.discovery("a channel", 6.0, dropped)
+    return collector.build_discovery("a channel", 6.0, dropped)
 
 
 def test_each_announced_name_becomes_one_node(collector: HeartbeatCollector) -> None:

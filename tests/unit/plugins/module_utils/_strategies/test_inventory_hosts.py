@@ -11,14 +11,16 @@ import pytest
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import parse_source, topology_of
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import OptionError
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.nodes import Discovery
-from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.inventory.strategy import discovery_of_hosts
+from ansible_collections.selfheal.cluster.plugins.module_utils._strategies.inventory.strategy import (
+    discovery_from_hosts,
+)
 
 GOOD = {"ansible_host": "10.0.0.1", "ip": "10.0.0.1", "dist": 4371, "state": "ready", "node": "chat@one"}
 
 
 def discovered(hosts: dict[str, dict[str, Any]], /, **config: Any) -> Discovery:
     source = parse_source({"strategy": "inventory", "config": {"sources": ["hosts.yml"], **config}})
-    return discovery_of_hosts(hosts, source.config, [])
+    return discovery_from_hosts(hosts, source.config, [])
 
 
 def test_address_is_ansible_host_or_else_the_host_name() -> None:

@@ -140,7 +140,7 @@ def test_discovery_has_the_lowest_ttl_of_its_answers() -> None:
     given = [response("app.example.test A 10.0.0.1"), response(flags=dns.flags.AA)]
     answers = [records(one) for one in given]
     assert answers[0].ttl == 30
-    assert QueryResult(dict(zip(("A", "AAAA"), answers)), ()).discovery([Node("app@10.0.0.1")]).ttl == 30
+    assert QueryResult(dict(zip(("A", "AAAA"), answers)), ()).build_discovery([Node("app@10.0.0.1")]).ttl == 30
 
 
 @given(st.data())
@@ -213,7 +213,7 @@ NODE = Node("app@10.0.0.1", "10.0.0.1")
 def test_discovery_with_any_reason_is_never_complete(
     reasons: tuple[str, ...], nodes: list[Node], left_out: list[str], status: str
 ) -> None:
-    found = QueryResult({}, reasons).discovery(nodes, left_out)
+    found = QueryResult({}, reasons).build_discovery(nodes, left_out)
     assert (found.status, list(found.nodes)) == (status, nodes)
     assert found.reasons == (*reasons, *left_out)
 
