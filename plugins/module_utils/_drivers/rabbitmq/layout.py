@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Mapping, Optional
@@ -65,6 +66,11 @@ class ClusterGrouping:
         }
 
     @cached_property
+    def cluster_id(self) -> str:
+        """The ID that most members report."""
+        return Counter(view.cluster_id for view in self.inside.values()).most_common(1)[0][0]
+
+    @cached_property
     def running(self) -> frozenset[str]:
         return frozenset(self.inside)
 
@@ -92,8 +98,11 @@ class ClusterGrouping:
 def is_same_cluster(one: RabbitView, other: RabbitView) -> bool:
     """Return True if two nodes list a common member and are not known to be in different clusters.
 
-    Names alone mislead: a node that lost its disk keeps its name, and starts a new cluster.
+    Names alone mislead: a node that lost its disk keeps its name, and starts a new cluster. Nodes that list each
+    other are in one cluster whatever their IDs: Khepri can take an emptied node back while it still has its own ID.
     """
+    if one.observer in other.peers and other.observer in one.peers:
+        return True
     if one.members.isdisjoint(other.members):
         return False
     if one.cluster_id and other.cluster_id:

@@ -69,7 +69,7 @@ def build_member_table(
         unjoinable=unjoinable,
         faults=tuple(_describe_queue_faults(replicas, main, joinable & desired)),
         note="; ".join(_impairment_notes(inside.values())),
-        cluster_id=main.cluster_id,
+        cluster_id=layout.cluster_id,
         established=bool(main.peers or main.data) and not layout.rival,
         details={name: Details(version=view.version, holds=replicas.held.get(name)) for name, view in inside.items()},
     )

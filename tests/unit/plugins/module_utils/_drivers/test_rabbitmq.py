@@ -271,6 +271,12 @@ def test_survivor_beside_a_new_cluster_of_the_same_names_is_said_to_have_the_onl
     assert "only copy" in planned({A: survivor, **clustered(B, C)}, without_queues=(B, C)).text
 
 
+def test_emptied_node_that_khepri_took_back_is_a_member_although_it_has_its_own_id() -> None:
+    views = clustered(A, B, C, cluster_id="old")
+    grouping = ClusterGrouping({**views, A: replace(views[A], cluster_id="new")})
+    assert (grouping.running, grouping.rival, grouping.cluster_id) == ({A, B, C}, None, "old")
+
+
 @pytest.mark.parametrize("cluster_id", ["id", ""], ids=["with cluster ID", "with definitions loaded at boot"])
 @pytest.mark.parametrize("state", ["running", "booting", "stopped"])
 def test_forgotten_node_with_a_longer_list_is_not_the_cluster(state: str, cluster_id: str) -> None:
