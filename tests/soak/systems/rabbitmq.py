@@ -100,9 +100,10 @@ class RabbitMQ(System):
                 for server in losers or members[1:]:
                     _evaluate(server, f"rabbit:{function}()", 60)
                     yield f"{function}_app on {server.name}"
-        for emptied in (server for server in servers if f"while {_node(server)} runs with an empty disk" in messages):
+        advice = re.search(r"while (.+?) runs with an empty disk.*? start (.+?), and then", messages)
+        for emptied in (server for server in servers if advice and server.address in _addresses_in(advice[1])):
             _evaluate(emptied, "rabbit:stop()", 60)
-            for member in (server for server in servers if not server.lost_data):
+            for member in (server for server in servers if server.address in _addresses_in(advice[2])):
                 _wait_for_boot(member)  # a boot that began before the stop may still fail
                 if not member.is_started:
                     self._start(member)
