@@ -5,5 +5,5 @@
 - name: Restart the nodes, one at a time
   ansible.builtin.import_playbook: selfheal.cluster.rolling
   vars:
-    rolling_tasks: "{{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/restart.yml"
+    rolling_tasks: "{{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/tasks/restart.yml"
     rolling_wait_timeout: 1m
