@@ -39,10 +39,11 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Restart the members of a cluster, one at a time
-  ansible.builtin.import_playbook: selfheal.cluster.rolling
-  vars:
-    rolling_tasks: restart.yml
+- name: Check the variables and the task file
+  selfheal.cluster.rolling_step:
+    step: check
+    data:
+      tasks: restart.yml
 """
 
 RETURN = r"""
