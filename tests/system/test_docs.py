@@ -215,7 +215,8 @@ def _diagram(block: Block, ansible: Ansible) -> None:
 def _debug_log(block: Block, ansible: Ansible) -> None:
     """Check that each line matches a format string of the debug log."""
     source = (ROOT / "plugins" / "module_utils" / "_reconcile" / "debug_log.py").read_text()
-    formats = [re.sub(r"%[\\.\d]*[sdfg]", ".*", re.escape(text)) for text in re.findall(r'log\.debug\("(.+?)"', source)]
+    texts = re.findall(r'log\.debug\(\s*"(.+?)"', source)
+    formats = [re.sub(r"%[\\.\d]*[sdfg]", ".*", re.escape(text)) for text in texts]
     for line in block.text.splitlines():
         assert any(re.fullmatch(rf"\S+Z \w+: {pattern}", line) for pattern in formats), line
 

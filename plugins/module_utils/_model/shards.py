@@ -48,7 +48,7 @@ def highest_slots(slots: int, count: int) -> int:
 
 
 def range_names(slots: int) -> list[str]:
-    """Return the ranges as Redis writes them, such as ``0-5460`` and ``7000``."""
+    """Return the ranges as text, such as ``0-5460`` and ``7000``."""
     return [str(first) if first == last else f"{first}-{last}" for first, last in slot_ranges(slots)]
 
 

@@ -75,6 +75,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
         policy, config = topology.policy, topology.driver_config
         rules = ShardedRules(
             reversible=False,
+            repair_command="redis-cli --cluster fix",
             min_tolerance=policy.min_tolerance,
             drain=policy.drain,
             accept_loss=policy.accept_loss,

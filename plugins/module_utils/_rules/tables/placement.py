@@ -11,7 +11,7 @@ from typing import AbstractSet, Iterable, Mapping, NamedTuple, Optional, Sequenc
 from ..._model.shards import SLOT_COUNT, ShardMap, ShardMember, highest_slots, slot_count
 
 _IMBALANCE = 0.02
-"""The fraction of its share that a primary may lack before it is given slots. redis-cli has the same threshold."""
+"""The fraction of its share that a primary may lack before it is given slots."""
 
 
 class Move(NamedTuple):

@@ -31,7 +31,10 @@ _NO_LIST = Obstacle(Reason.NO_QUORUM, "no member returned a member list")
 
 @dataclass(frozen=True)
 class ShardedRules(VotingRules):
-    """The rules of a sharded cluster. The fields are the options of the same names."""
+    """The rules of a sharded cluster.
+
+    ``repair_command``: the system's command that assigns slots to stray keys. The other fields are options.
+    """
 
     guarded: ClassVar[bool] = False  # the driver calls step_obstacle itself, under its lock in the cluster
 
@@ -39,6 +42,7 @@ class ShardedRules(VotingRules):
     replicas: Optional[int] = None
     rebalance: bool = False
     create: bool = False
+    repair_command: str = "the system's repair tool"
 
     def is_settled(self, asked: str, observation: Observation) -> bool:
         """A node runs a command at once or never, unless it is frozen with the command in its buffer."""
@@ -270,7 +274,7 @@ class ShardedRules(VotingRules):
             )
             return Obstacle(Reason.LAST_COPY, detail)
         if name not in shards.owners and not shards.members[name].primary and shards.members[name].has_keys:
-            detail = "it has keys but no slots. Run redis-cli --cluster fix, or FLUSHALL on it to give up the keys"
+            detail = f"it has keys but no slots. Run {self.repair_command} to keep the keys, or delete them"
             return Obstacle(Reason.DATA, detail)
         return _coverage_obstacle(table)
 

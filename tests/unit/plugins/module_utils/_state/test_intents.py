@@ -46,7 +46,7 @@ class TableDriver(SimulatedDriver):
         return VotingRules(reversible=False)
 
     async def observe(self, desired: Sequence[Node], in_scope: Any) -> Observation:
-        return self.voters.seen([node.name for node in desired])
+        return self.voters.observe([node.name for node in desired])
 
     async def settle(self, desired: Sequence[Node], in_scope: Any, done: Any) -> Observation:
         if self.stops and self.started_actions:
@@ -56,7 +56,7 @@ class TableDriver(SimulatedDriver):
     async def perform(self, stage: Stage, desired: Sequence[Node], report: Any) -> None:
         for action in stage:
             self.started_actions.append(action)
-            self.voters.carry_out(action, [node.name for node in desired])
+            self.voters.apply(action, [node.name for node in desired])
             report(action, Pending("start it", is_change=True))
 
 
