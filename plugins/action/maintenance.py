@@ -59,7 +59,7 @@ class ActionModule(ModuleAction):
 
     @property
     def _is_redirected(self) -> bool:
-        """Whether the task is on another host than its topology, and so must not use its own connection."""
+        """Whether the task's host is not its topology's host, so that the task's own connection must not be used."""
         target = self._task.delegate_to or self._variables["inventory_hostname"]
         return self._topology is not None and self._topology.name != target
 

@@ -150,7 +150,10 @@ class TableDriver(Driver, Generic[R]):
         return report.connected
 
     def annotate(self, table: MemberTable, snapshot: ClusterSnapshot[R]) -> MemberTable:
-        """Return the table with the system's own doubts, notes and advice."""
+        """Return the member table with what only this driver knows, such as alarms that block changes, and advice.
+
+        The default adds nothing.
+        """
         return table
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
@@ -350,7 +353,7 @@ class TableDriver(Driver, Generic[R]):
         return {member_id: peers for member_id, peers in zip(responding, found) if peers is not None}
 
     async def _apply_and_verify(self, action: Action, desired: Sequence[Node]) -> Outcome:
-        """Apply and verify one action. An earlier stage may have outdated it."""
+        """Apply and verify one action, unless the member list has changed so that the action no longer fits."""
         via = self.responding_node(str(action.observer))
         if not via:
             return Failed(f"{action.observer} no longer responds")

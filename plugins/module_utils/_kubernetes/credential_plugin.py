@@ -64,7 +64,7 @@ def get_plugin_credentials(user_label: str, settings: Any, cluster: Mapping[str,
     :param cluster: the kubeconfig's cluster entry, with absolute paths.
     :returns: the keys of a user in a kubeconfig: ``token``, ``client-certificate-data`` and ``client-key-data``.
     :raises DiscoveryError: the plugin returned no credentials.
-    :raises MalformedError: the settings are malformed.
+    :raises MalformedKubeconfigError: the settings are malformed.
     """
     what = f"the credential plugin of {user_label}"
     if not isinstance(settings, dict):

@@ -183,7 +183,7 @@ def impersonation_headers(user: Mapping[str, Any], user_label: str) -> tuple[tup
     :param user: an entry of a kubeconfig's users.
     :param user_label: describes the kubeconfig user in messages.
     :returns: names and values of headers; a name is repeated for each of its values, as the API server expects.
-    :raises MalformedError: a value has the wrong type, or is not valid in an HTTP header.
+    :raises MalformedKubeconfigError: a value has the wrong type, or is not valid in an HTTP header.
     """
     name, uid = get_string(user, "as", user_label), get_string(user, "as-uid", user_label)
     groups = _string_list(user.get("as-groups") or [], "as-groups", user_label)

@@ -107,7 +107,7 @@ def get_string(entry: Mapping[str, Any], key: str, what: str) -> str:
     """Return a string value of a kubeconfig entry, or an empty string if the key is missing.
 
     :param what: describes the entry in the error message.
-    :raises MalformedError: the value is not a string. YAML reads an unquoted token of digits as a number.
+    :raises MalformedKubeconfigError: the value is not a string. YAML reads an unquoted token of digits as a number.
     """
     value = entry.get(key)
     if value is not None and not isinstance(value, str):

@@ -55,7 +55,7 @@ class WatchDecoder:
     def feed(self, data: bytes) -> Iterator[WatchEvent]:
         """Add a chunk of the stream, and yield the events that it completes.
 
-        :raises GarbledError: a line is too long or is not an event. The decoder cannot be used afterwards.
+        :raises InvalidStreamError: a line is too long or is not an event. The decoder cannot be used afterwards.
         """
         *ends, rest = data.split(b"\n")
         for end in ends:
@@ -72,7 +72,7 @@ class WatchDecoder:
 
 
 def parse_watch_event(line: bytearray) -> WatchEvent:
-    """Parse one line of a watch stream; raise GarbledError if it is not an event."""
+    """Parse one line of a watch stream; raise InvalidStreamError if it is not an event."""
     try:
         event = json.loads(line)
     except (ValueError, RecursionError):

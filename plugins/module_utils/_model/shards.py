@@ -118,7 +118,7 @@ class ShardMap:
 
     @property
     def is_forming(self) -> bool:
-        """Whether this is a new cluster: it has slots without an owner, and no keys."""
+        """Whether the cluster is still being created: it has slots without an owner, and no keys."""
         return bool(self.unassigned) and not any(member.has_keys for member in self.members.values())
 
     def replicas_of(self, primary: str) -> list[str]:

@@ -198,5 +198,9 @@ class AbsenceCounter:
         return self._was_listed_during(one, other.name) and self._was_listed_during(other, one.name)
 
     def _was_listed_during(self, one: Reappearance, other: str) -> bool:
-        """Return True if any poll listed ``other`` while ``one`` was absent. An absence always starts a new list."""
+        """Return True if any poll listed the node ``other`` during the absence ``one``.
+
+        Only node lists that began during the absence are checked, because the start of an absence always begins a new
+        list.
+        """
         return any(one.since <= listed.at < one.back and other in listed.names for listed in self.polls.lists)

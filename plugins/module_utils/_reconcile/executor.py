@@ -35,7 +35,7 @@ class Executor:
         return Counter(node for _at, node in self._connects)
 
     def keep_connects_of(self, nodes: AbstractSet[str]) -> None:
-        """Drop the recorded connects of all other nodes, whose links have held."""
+        """Keep the recent connects of ``nodes`` only. The others have stayed connected, so their count restarts."""
         self._connects = [(at, node) for at, node in self._connects if node in nodes]
 
     async def apply(

@@ -295,7 +295,10 @@ class MaintenanceRun:
         return [one for one in obstacles if one not in waived]
 
     def _held_by_other_play(self, poll: _ClusterReading) -> list[Obstacle]:
-        """Keep two plays off one member. The first to finish would go on to the next while the other stops this one."""
+        """Return an obstacle if another running play on this host has the same member in maintenance.
+
+        Otherwise the play that finishes first would stop the next member while the other play still stops this one.
+        """
         holder = poll.record.holder if poll.record else ""
         pid = running_process(holder) if holder != self._request.holder else None
         detail = f"another play (process {pid}) has {poll.name} in maintenance"

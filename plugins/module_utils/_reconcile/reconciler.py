@@ -198,7 +198,11 @@ class Reconciler:
     def _plan(
         self, discovery: Discovery, earlier: Sequence[Discovery], observation: Observation, is_final: bool = False
     ) -> Snapshot:
-        """Call the planner. A draft ignores repeated connects, because it decides what is worth waiting for."""
+        """Call the planner with the stored state, and return the plan together with its inputs.
+
+        Only a final plan refuses nodes that were connected too often. A draft keeps those connects, because the run
+        uses the draft to decide which links to wait for.
+        """
         state = self._state
         observation = observation.with_added_members(state.table.added_members)
         maintenance = state.maintenance.descriptions(observation.member_table)

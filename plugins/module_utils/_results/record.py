@@ -217,7 +217,7 @@ class RunRecord:
 
     @property
     def changed_clause(self) -> str:
-        """A clause for the message of a run that ends early."""
+        """The end of the error message of an aborted run, which states whether the run had changed anything."""
         return "so nothing more was changed" if self.changed else "so nothing was changed"
 
     @property
@@ -305,7 +305,10 @@ class RunRecord:
 
     @property
     def _settled_verdict(self) -> Optional[str]:
-        """The verdict, or None if it flaps with the answers of the source and would cause an event each time."""
+        """The verdict, or None if it is ``not_whole`` only for reasons that come and go with the source's answers.
+
+        Reporting such a verdict would cause a ``verdict_changed`` event on every change of the answer.
+        """
         outstanding = [action for action in self._plan.actions if action.kind != KEEP] if self._plan else []
         flaps = outstanding and all(action.reason in FLAPPING_REASONS for action in outstanding)
         return None if flaps and self.verdict == Verdict.NOT_WHOLE else self.verdict

@@ -28,9 +28,10 @@ class DeclaredFacts:
 
 
 def rules_from_facts(facts: DeclaredFacts) -> Rules:
-    """Return the rules that match the declared facts.
+    """Build the rules for joining and leaving from the option ``facts``, in which the user describes the system.
 
-    ``exclusive`` applies only to a transitive mesh, because no known system is exclusive without being transitive.
+    The fact ``exclusive`` applies only to a transitive mesh, because no known system is exclusive without being
+    transitive.
     """
     kind = _rules_class(facts)
     return kind(

@@ -120,7 +120,11 @@ class StopRules:
         return why.reason if why else "the source does not list it"
 
     def _other_maintenance(self, name: str) -> Iterator[Obstacle]:
-        """Allow one member of a table in maintenance. A drain shows the maintenance of another controller."""
+        """Yield an obstacle for each other member of a member table that is in maintenance or drained.
+
+        Only one member may be in maintenance at a time. A drained member without a record may be in the maintenance of
+        a controller that uses another state directory.
+        """
         if not self._table:
             return
         for other in sorted(self._in_maintenance.keys() - {name}):
@@ -130,7 +134,11 @@ class StopRules:
             yield Obstacle(Reason.MAINTENANCE, f"{other} is drained. {advice}")
 
     def _shard_obstacles(self, name: str, shards: ShardMap) -> Iterator[Obstacle]:
-        """Check ``min_tolerance`` within the member's shard. A primary hands its vote to a replica before it stops."""
+        """Yield an obstacle if stopping the member would leave its shard below ``policy.min_tolerance``.
+
+        Only the shard is checked: a primary fails over to a replica before it stops, so the number of voters stays the
+        same.
+        """
         primary = (shards.members[name].primary if name in shards.members else None) or name
         spare = len({primary, *shards.synced_replicas_of(primary)} - {name}) - 1
         if primary in shards.owners and 0 <= spare < self._policy.min_tolerance:
@@ -177,12 +185,18 @@ class StopRules:
 
     @cached_property
     def _fully_linked_nodes(self) -> frozenset[str]:
-        """The serving nodes that are linked to all others. One that stays keeps the mesh connected."""
+        """The serving nodes that are linked to all other serving nodes.
+
+        The mesh stays connected as long as one of these nodes keeps running.
+        """
         views, serving = self._observation.views, self._serving_nodes
         return frozenset(name for name in serving if len(serving - views[name].linked) <= 1)
 
     def _islands_without(self, name: str) -> int:
-        """Count the islands of the serving nodes without one node. The shortcuts spare a search for each node."""
+        """Return the number of islands that the serving nodes would form if the node ``name`` stopped.
+
+        The common cases are answered without a graph search, which would otherwise run once for every node.
+        """
         if len(self._fully_linked_nodes) > (name in self._fully_linked_nodes):
             return 1
         if len(self._islands) > 1:

@@ -161,9 +161,11 @@ def _read_own_state(folder: str, now: Moment) -> State:
 
 
 def _is_outdated_own_state(own: State, other: State, now: Moment) -> bool:
-    """Return True if the other state belongs to this topology before it was edited.
+    """Return True if ``other`` is this topology's own state from before its source, driver or scope was edited.
 
-    Two inventories may each have a topology of the same name for parts of the cluster. Then both continue to run.
+    The same topology name does not prove that, because two inventories may each manage a part of the cluster under that
+    name. The other state must also have mostly the same nodes, and must not have been used in the last hour or since
+    this topology's first run.
     """
     if own.topology != other.topology or own.began is None or other.ran is None:
         return False
@@ -174,7 +176,10 @@ def _is_outdated_own_state(own: State, other: State, now: Moment) -> bool:
 
 
 def _have_different_addresses(ours: Mapping[str, Optional[str]], theirs: Mapping[str, Optional[str]]) -> bool:
-    """Return True if all nodes that both list differ in address. A single node may just have been restarted."""
+    """Return True if two topologies list at least two nodes of the same name, and all at different addresses.
+
+    One differing address is not enough, because that node may just have restarted with a new address.
+    """
     both = [(canonical(ours[name]), canonical(theirs[name])) for name in ours.keys() & theirs.keys()]
     known = [pair for pair in both if all(pair)]
     return len(known) > 1 and all(one != other for one, other in known)

@@ -66,9 +66,10 @@ class ClusterIdentity:
 
 
 def _is_same_cluster(known: KnownCluster, table: MemberTable) -> bool:
-    """Compare the cluster IDs, or else the members.
+    """Return True if the member table belongs to the stored cluster, by cluster ID or else by member IDs.
 
-    A lone node may be a member that lost its disk, even if it has data: clients may have written to it since.
+    Without cluster IDs, an established cluster of several members needs one member in common, and any other table must
+    match exactly. A lone node may be a member that lost its disk, even if clients have since written data to it.
     """
     if known.id and table.cluster_id:
         return known.id == table.cluster_id

@@ -32,7 +32,7 @@ class Replay:
         self._end: Optional[Exception] = None
 
     def ends_with(self, error: Exception) -> None:
-        """Raise the error on any further access, because the next step of the run has to be made first."""
+        """Make every further access to the state raise ``error``, because the run's next step has to be done first."""
         self._end = error
 
     def once(self, access_once: Callable[[], T]) -> T:
@@ -58,14 +58,17 @@ class Replay:
 
 
 class _ReplayedLock(ClusterLock):
-    """Respects another holder but is never held, because each step runs in its own process."""
+    """The cluster lock of a replayed run. It reports another run that holds the lock, but never acquires it.
+
+    Each step of a replayed run is a separate process, so no lock could be held from one step to the next.
+    """
 
     def __init__(self, replay: Replay, folder: Optional[str], began: str) -> None:
         super().__init__(folder, began)
         self._replay = replay
 
     def mark(self) -> None:
-        """Do nothing: the state shows what other runs have changed."""
+        """Do nothing. A replayed run detects the changes of other runs from the state file, not from the lock."""
 
     async def acquire(self, timeout: float) -> Optional[str]:
         return self.holder()

@@ -201,8 +201,8 @@ def encode_state(state: State, now: Moment) -> bytes:
 def decode_state(content: bytes, now: Moment) -> State:
     """Parse the content of a state file.
 
-    :raises DamagedError: the content is corrupt.
-    :raises NewerError: a newer version of the collection wrote the file.
+    :raises DamagedStateError: the content is corrupt.
+    :raises NewerVersionError: a newer version of the collection wrote the file.
     """
     try:
         stored = json.loads(content)
@@ -260,7 +260,11 @@ def _decode_state(stored: Mapping[str, Any], now: Moment) -> State:
 
 
 def _decode_cluster(stored: Mapping[str, Any]) -> Optional[KnownCluster]:
-    """Older versions stored no cluster, but stored its members as ``known``. One member alone may be an empty node."""
+    """Decode the known cluster from a state file, or return None if the file has none.
+
+    Older versions stored only the members, under the key ``known``. A single member there does not count as a cluster,
+    because it may be an empty node.
+    """
     members = stored.get("known", {})
     cluster = stored.get("cluster", ("", members) if len(members) > 1 else None)
     if cluster is None:

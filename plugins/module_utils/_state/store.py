@@ -168,7 +168,10 @@ class StateStore:
         self._has_unwritten = True
 
     def _continue_without_file(self, error: StateError) -> None:
-        """Continue with the content of the file, if it is at least readable, and with what was not written yet."""
+        """Warn that the state file is unusable, and keep the state in memory from now on.
+
+        The state starts from the file's content if that is still readable, plus the updates that could not be written.
+        """
         self._warn(f"{error}. {_UNUSABLE_CONSEQUENCE}")
         self.file, self.file_problem = None, str(error)
         stored = self.peek()

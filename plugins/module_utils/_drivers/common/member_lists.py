@@ -275,10 +275,11 @@ class ClusterSnapshot(Generic[R]):
         return None
 
     def _is_another_server(self, node: str, member: Member) -> bool:
-        """Return True if the node's host refuses the connection, and the node's name shows that it is not the member.
+        """Return True if an unreachable desired node is certainly a different server than this member.
 
-        That takes a name to compare with: the one under which the source listed the member before, or the member's own
-        if the source lists all responding members under theirs. An IP address says nothing about a host name.
+        The node's host must refuse the connection, and the node's name must differ from the member's name in the
+        source. That name is known if an earlier run stored it, or if the source lists all responding members under
+        their own names. An IP address is never compared with a host name.
         """
         if node not in self.refusing:
             return False
@@ -377,7 +378,10 @@ def _first_dns_labels(names: Iterable[str]) -> set[str]:
 
 
 def _has_client_port(member: Member, ports: NodePorts) -> bool:
-    """Return True unless the node's client port rules the member out. Users also list a peer port by mistake."""
+    """Return True if the node has no known client port, or the member uses that port in one of its URLs.
+
+    Peer URLs count too, because users sometimes list a peer port by mistake.
+    """
     return not ports.client or ports.client in ports_in((*member.clients, *member.peers))
 
 
@@ -386,5 +390,8 @@ def _has_peer_port(member: Member, ports: NodePorts) -> bool:
 
 
 def _is_alone_on_host(members: Sequence[Member], member: Member, _ports: NodePorts) -> bool:
-    """Return True if no other member shares the host. The listed port may be forwarded to the member's own."""
+    """Return True if no other member runs on this member's host.
+
+    A node on that host then matches the member whatever its port, which may be forwarded to the member's port.
+    """
     return all(set(member.hosts).isdisjoint(other.hosts) for other in members if other.id != member.id)

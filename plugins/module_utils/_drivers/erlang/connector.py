@@ -120,7 +120,7 @@ class ErlangConnector:
         return None
 
     async def _leave_if_links_missing(self, name: str, desired: Sequence[Node]) -> Optional[str]:
-        """Make a node leave if it still lacks links. The previous rejoin may have been enough."""
+        """Make a node leave the mesh, unless an earlier rejoin of another node has already restored its links."""
         names = frozenset(node.name for node in desired)
         views = await self._members.views(desired, names)
         if name not in missing_inside_islands(views, names):

@@ -111,7 +111,10 @@ async def remove(members: EtcdMembers, step: Step, member: Member) -> Outcome:
 
 
 async def transfer_leadership(members: EtcdMembers, step: Step, successor: str) -> None:
-    """Make the member with the id ``successor`` the leader, if possible. An election would take a second longer."""
+    """Try to make the member with the id ``successor`` the leader, and ignore a failure.
+
+    Without the transfer the members elect a new leader themselves, which takes about a second longer.
+    """
     with contextlib.suppress(UnreachableError, EtcdRefusedError):
         gateway = members.gateway(step.node)
         await gateway.call("maintenance/transfer-leadership", members.seconds, targetID=id_to_decimal(successor))

@@ -122,7 +122,10 @@ class EtcdDriver(TableDriver[MemberStatus]):
         return self._etcd.connection_key(node)
 
     async def ports_of(self, desired: Sequence[Node], snapshot: Snapshot) -> Mapping[str, NodePorts]:
-        """Derive the layout of the cluster, which ``annotate`` and ``apply`` use too, and from it the ports."""
+        """Return the ports and hosts that each desired node has, or would have, in the member list.
+
+        They are derived from how the members are addressed, which is also stored here for ``annotate`` and ``apply``.
+        """
         self._nodes = {node.name: node for node in desired}
         members = {member.id: member for member in snapshot.main.members}
         examples = [

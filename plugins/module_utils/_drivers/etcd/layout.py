@@ -139,12 +139,19 @@ class MemberAddressing:
         }
 
     def _client_port(self, node: Node) -> Optional[int]:
-        """Return the port in the node's client URL, or None unless the source gives the node a port of its own."""
+        """Return the port for a new member's client URL, derived from the node's port in the source.
+
+        Return None if the source gives no port, or ``driver_config.client_port`` overrides it.
+        """
         port = None if self.config["client_port"] else node.known_port
         return parse_port(port - self.http_port.http + self.http_port.grpc) if port and self.http_port else port
 
     def _peer_port(self, node: Node) -> Optional[int]:
-        """Return the configured peer port, or the one that is as far from the client port as on all members."""
+        """Return the port for a new member's peer URL, or None if it cannot be derived.
+
+        A configured peer port comes first. A node with a non-default client port gets that port plus the offset between
+        peer and client port, if all members have the same offset. Any other node gets 2380.
+        """
         configured: Optional[int] = self.config["peer_port"] or node.peer_port
         client = self._client_port(node)
         if configured or client is None or client == CLIENT_PORT:
@@ -212,7 +219,7 @@ def host_name_of(node: Node) -> Optional[str]:
 
 
 def format_start_advice(member: Member, options: Mapping[str, str]) -> str:
-    """Turn the variables of :meth:`Layout.start_options` into an instruction with command line options."""
+    """Turn the result of :meth:`MemberAddressing.start_options` into advice with command line options."""
     flags = (f"--{key[len('ETCD_') :].lower().replace('_', '-')} {value}" for key, value in options.items())
     return f"start etcd for member {member.id} with an empty data directory and {' '.join(flags)}"
 

@@ -34,5 +34,8 @@ async def hand_over_leadership(members: EtcdMembers, leader: Node, table: Member
 
 
 def _next_leader(table: MemberTable) -> Optional[Entry]:
-    """Return the first running voter by name. A run in that order has then restarted it already."""
+    """Return the voter that should take over the leadership: the first by name that runs and is not the leader.
+
+    A rolling restart goes by name, so it has already restarted that voter, and the leader changes only once.
+    """
     return min((entry for entry in table.running if entry.name != table.leader), key=lambda one: one.name, default=None)

@@ -130,7 +130,10 @@ class EtcdMembers:
         self._gateways.clear()
 
     def _gateway(self, place: MemberEndpoint, port: int) -> Gateway:
-        """Return the gateway for one port of a place. Places share none, because they are read concurrently."""
+        """Return the gateway client for one port of an endpoint, and create it on first use.
+
+        Each endpoint has its own clients, because endpoints are read concurrently.
+        """
         if (place, port) not in self._gateways:
             if place.is_https and not self._https.tls:
                 self._https = replace(self._access, tls=load_tls({"tls": {}}))
@@ -188,9 +191,10 @@ class EtcdMembers:
 
 
 def _is_connection_probe_voter(status: Status, members: Sequence[Member]) -> bool:
-    """Return True for the two voters whose connections each observation reads.
+    """Return True if this member is one of the two voters whose metrics are read for their peer connections.
 
-    Metrics are expensive, and a member that no peer can reach is missing from those of at least one of any two voters.
+    Reading metrics is expensive, and two voters are enough: a member that no peer can reach is missing from the
+    connections of at least one of them.
     """
     return len(members) > 1 and status.member in [member.id for member in members if member.voter][:2]
 

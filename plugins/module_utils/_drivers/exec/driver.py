@@ -62,7 +62,10 @@ class ExecDriver(Driver):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        """Keep observing while a member that responded before is unreachable: one failed command must not decide."""
+        """Observe until ``done`` holds and every member that responded before responds again, or time runs out.
+
+        A command may fail once by chance, and that alone must not make a member count as unreachable.
+        """
         return await observe_until_settled(
             lambda: self._members.observe(desired, in_scope, retry_unreachable=False),
             lambda seen: done(seen) and not self._members.has_lost(seen),

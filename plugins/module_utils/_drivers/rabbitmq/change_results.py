@@ -81,7 +81,7 @@ def data_loss_problem(queues: Sequence[str]) -> Failed:
 
 
 def _leading_atoms(result: Any) -> list[str]:
-    """Return the first atoms in nested tuples. Any other term could be user data."""
+    """Return the first atoms of a script's result, for use in a message. Other terms could contain user data."""
     found: list[str] = []
     rest: list[Any] = [result]
     while rest and len(found) < _MOST_ATOMS:

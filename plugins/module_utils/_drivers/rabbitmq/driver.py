@@ -88,7 +88,11 @@ class RabbitDriver(TableDriver[RabbitReport]):
         return node.name
 
     async def read_cluster(self, desired: Sequence[Node], in_scope: Callable[[str], bool]) -> Observation:
-        """Build the table by RabbitMQ's own evidence: names are ids, and a member is dead only if its host says so."""
+        """Read the members and build the member table by RabbitMQ's rules instead of the base class's.
+
+        A member's id is its node name, and a member counts as dead only if a probe of its host shows that it does not
+        run.
+        """
         reports, failures = await self._read_with_peers(desired, in_scope)
         self._beam.keep_only(reports.keys())
         views = {name: report.view for name, report in reports.items()}

@@ -36,12 +36,16 @@ class ClusterGrouping:
 
     @cached_property
     def views(self) -> Views:
-        """The views that count, which are all but the stale ones."""
+        """The views of the responding nodes, except those of nodes that the cluster has forgotten."""
         return {name: view for name, view in sorted(self.responding.items()) if name not in self.forgotten}
 
     @cached_property
     def main(self) -> RabbitView:
-        """A node of the cluster that the topology manages. Among lone nodes, the one that others can join unharmed."""
+        """The view of one node of the main cluster, which is the cluster that the topology manages.
+
+        Among nodes without peers, one with data or with the most definitions is chosen, because the nodes that join it
+        lose their own.
+        """
         return max(
             self.views.values(),
             key=lambda view: (_main_cluster_rank(view), 0 if view.peers else len(view.definitions or ())),
@@ -49,7 +53,10 @@ class ClusterGrouping:
 
     @cached_property
     def related(self) -> Views:
-        """The nodes of the main cluster by their own account. In a healthy cluster their lists are equal."""
+        """The views of the nodes that consider themselves members of the main cluster.
+
+        In a healthy cluster they all have the same member list.
+        """
         main = self.main
         return {
             name: view
@@ -59,7 +66,7 @@ class ClusterGrouping:
 
     @cached_property
     def inside(self) -> Views:
-        """The members that respond: each lists the main node, and is listed by it."""
+        """The views of the confirmed members: each lists the node ``main``, and is listed by that node."""
         main = self.main
         return {
             name: view for name, view in self.related.items() if name in main.members and main.observer in view.members
@@ -86,7 +93,10 @@ class ClusterGrouping:
 
     @cached_property
     def rival(self) -> Optional[RabbitView]:
-        """A node that cannot join the main cluster, and whose own cluster has an equal claim to be the main one."""
+        """A node outside the main cluster whose own cluster ranks equally and which cannot join, or None.
+
+        It cannot join because it has peers, data, or definitions that the main cluster lacks.
+        """
         equal = (view for view in self.outside.values() if _main_cluster_rank(view) == _main_cluster_rank(self.main))
         return next((view for view in equal if view.peers or view.data or self.unshared(view)), None)
 
@@ -139,5 +149,5 @@ def has_data(view: RabbitView) -> bool:
 
 
 def _main_cluster_rank(view: RabbitView) -> tuple[bool, int]:
-    """An empty cluster never outranks a node with data. Otherwise the larger cluster wins."""
+    """Return the sort key by which the main cluster is chosen: first whether it has data, then its size."""
     return has_data(view), len(view.members)

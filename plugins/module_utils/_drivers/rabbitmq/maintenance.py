@@ -25,7 +25,7 @@ _SERVICES = {"coordinator": "the stream coordinator", "metadata": "the metadata 
 
 
 async def read_readiness(members: BeamMembers, observation: Observation) -> Readiness:
-    """Have one running member check the replicas on all of them."""
+    """Query one running member for which replicas on all running members have caught up."""
     table = observation.member_table
     running = table.alive.intersection(observation.views) if table else frozenset()
     if not running:

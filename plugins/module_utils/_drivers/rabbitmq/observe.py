@@ -33,7 +33,10 @@ _UNCONFIRMED = (
 
 
 class ClusterObserver:
-    """Builds each observation. ``layout``: that of the last observation, None if RabbitMQ ran on no node."""
+    """Builds the observations of a RabbitMQ cluster.
+
+    ``layout``: how the last observation grouped the nodes into clusters, None if RabbitMQ ran on no node.
+    """
 
     def __init__(self, queries: ClusterQueries, topology: Topology, phases: Sequence[Phase]) -> None:
         self.layout: Optional[ClusterGrouping] = None
@@ -110,7 +113,10 @@ class ClusterObserver:
     async def _read_replica_status(
         self, layout: ClusterGrouping, hosts: frozenset[str], desired: frozenset[str]
     ) -> ReplicaStatus:
-        """Query the state of the replicas. A lone node whose queues are all idle has no other replicas."""
+        """Query the state of the replicas of quorum queues and streams.
+
+        The query is skipped for a node without peers whose queues are all idle, because there are no other replicas.
+        """
         if not layout.main.peers and not layout.main.data:
             return ReplicaStatus()
         try:
@@ -187,7 +193,10 @@ def _reached_by_main(layout: ClusterGrouping) -> frozenset[str]:
 
 
 def _without_links_to_outside(layout: ClusterGrouping) -> Views:
-    """Return the views, in which a member counts as down if the node of its name is not in the cluster."""
+    """Return the views, with each listed member marked as down if the node of that name is outside the cluster.
+
+    An example is a member that lost its disk and now runs alone under its old name.
+    """
     return {
         name: replace(view, down=view.down | view.peers.intersection(layout.outside))
         if name in layout.related

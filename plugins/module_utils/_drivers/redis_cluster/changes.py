@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the selfheal.cluster maintainers
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Performs the operations on a Redis Cluster. Each starts from an observation that was made under the lock."""
+"""Performs the operations on a Redis Cluster.
+
+Each operation starts from an observation that was made while this run held the cluster lock.
+"""
 
 from __future__ import annotations
 
@@ -87,7 +90,7 @@ class Changes:
         return Done()
 
     async def fail_over(self, replica: str, *mode: str) -> Outcome:
-        """Promote a replica, and wait until every running member knows.
+        """Promote a replica, and wait until every running member lists it as an owner of slots.
 
         :param mode: nothing if the primary runs, FORCE if it does not, TAKEOVER if there is no majority to vote.
         """
@@ -111,7 +114,11 @@ class Changes:
         return await self._migrate(move) if move else Done()
 
     async def finish_migration(self, migration: Migration) -> Outcome:
-        """Finish the slots that an interrupted run left open. The keys that have moved decide the target."""
+        """Finish the slot migration that an interrupted run left open.
+
+        If its target is no longer a running primary, the slots go to the primary that has the keys which were already
+        moved.
+        """
         source, target, slots = migration
         primaries = [name for name in self._running if name != source and not self._shards.members[name].primary]
         if target not in primaries:
@@ -128,7 +135,11 @@ class Changes:
         return Done()
 
     async def remove(self, name: str) -> Outcome:
-        """Perform the next part of a removal: pass on the slots, or else move the replicas, reset and forget."""
+        """Perform the next part of a member's removal.
+
+        While the member owns slots, they are passed to other primaries. After that, its replicas are moved to other
+        primaries, the member is reset if it runs, and all other members forget it.
+        """
         if name in self._shards.owners:
             if name not in self._running:
                 return await self._reassign(name)
@@ -151,9 +162,10 @@ class Changes:
         return End(self._reports[name].id, self._connection(name))
 
     async def _has_part_of(self, name: str, migration: Migration) -> bool:
-        """Return True if a primary owns one of the open slots, or has keys of one.
+        """Return True if a primary owns one of the migration's slots, or has keys in one of them.
 
-        Redis 8.4 and newer hide the keys of a slot that the node neither owns nor imports, so it imports for a moment.
+        Redis 8.4 and newer hide the keys of a slot that the node neither owns nor imports, so the slots are set to
+        IMPORTING while their keys are counted.
         """
         if self._shards.members[name].slots & migration.slots:
             return True
@@ -165,9 +177,11 @@ class Changes:
         return any(replies[len(slots) : 2 * len(slots)])
 
     def _may_give_up(self, migration: Migration) -> bool:
-        """Return True if no key can be only on the target, or the operator accepts the loss.
+        """Return True if an interrupted migration may go to another primary, as its target is not a running primary.
 
-        The target of a drain owned slots, and these are covered, so a replica has taken over all its keys.
+        That is safe if the target runs again, or if the migration was part of a drain: the target of a drain owned
+        slots, so the replica that took over those slots has all its keys. Otherwise some keys may have been only on the
+        target, and ``policy.accept_loss`` must cover the slots.
         """
         was_drain = migration.source not in self._shards.desired and not self._rules.rebalance
         names = [f"slots:{name}" for name in range_names(migration.slots)]
@@ -186,7 +200,10 @@ class Changes:
         return _partial(f"{moved} slots moved from {move.source} to {move.target}, {left} left on {move.source}")
 
     async def _reassign(self, name: str) -> Outcome:
-        """Give the slots of a dead primary to other primaries, without their keys. The new epoch convinces the rest."""
+        """Give the slots of a dead primary to other primaries, without their keys.
+
+        Each receiver raises its configuration epoch, which makes the other members accept it as the new owner.
+        """
         slots, number = self._shards.members[name].slots, self._table.by_name[name].id
         receivers = empty_primaries(self._table)[:1] or sorted(staying_owners(self._table))
         if not receivers:
@@ -206,7 +223,11 @@ class Changes:
         return _partial(f"{slot_count(slots)} slots assigned to {', '.join(receivers)}, without their keys")
 
     async def _forget(self, name: str) -> Outcome:
-        """Send FORGET to all members at once. Each bans the node for only 60 s, so all have to get it in that time."""
+        """Send CLUSTER FORGET for a member to all other running members concurrently.
+
+        A member ignores gossip about a forgotten node for only 60 s. Any member that has not forgotten the node by then
+        would add it back.
+        """
         command = ("CLUSTER", "FORGET", self._table.by_name[name].id)
 
         async def problem_on(member: str) -> str:
@@ -236,7 +257,11 @@ class Changes:
             await asyncio.sleep(0.25)
 
     async def _meet_command(self, name: str) -> Command:
-        """Return the MEET for a member. A stale address could belong to another cluster, so it must be confirmed."""
+        """Return the CLUSTER MEET command that introduces another node to the member ``name``.
+
+        Only an address that is confirmed to be the member's is used, because a stale address could now belong to a node
+        of another cluster.
+        """
         report, connection = self._reports[name], self._connection(name)
         for other in self._running:
             line = self._reports[other].lines.get(report.id)
@@ -261,7 +286,7 @@ class Changes:
         )
 
     async def _await(self, names: Sequence[str], holds: Callable[[Reports], bool], seconds: float = GOSSIP) -> bool:
-        """Read some nodes until all respond and the condition holds. Return False if the time is over."""
+        """Poll the nodes ``names`` until all respond and ``holds`` is true. Return False after ``seconds``."""
 
         async def is_so() -> bool:
             reports = await asyncio.gather(*map(self._reread, names))
@@ -278,7 +303,10 @@ class Changes:
 
 
 async def await_job(jobs: list[AtomicMigration]) -> Outcome:
-    """Wait for the running atomic migration for one part of a step. It stays in ``jobs`` until it has ended."""
+    """Wait a limited time for the atomic slot migration in ``jobs``, and report its progress.
+
+    The migration stays in ``jobs`` until it has ended, so that the next call continues to wait for it.
+    """
     job = jobs.pop()
     if await job.wait(_PART):
         return _partial(f"{job} moved")

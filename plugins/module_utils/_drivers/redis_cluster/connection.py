@@ -29,13 +29,13 @@ Command = Sequence[Union[str, bytes, int]]
 
 
 class NotConnected(UnreachableError):
-    """No command was sent."""
+    """The connection to the node could not be made, so the command was not sent."""
 
     phase = CONNECTION
 
 
 class NoAnswer(UnreachableError):
-    """A command may have been run."""
+    """The node did not reply to a command, so it is unknown whether the command ran."""
 
     phase = ANSWER
 

@@ -145,7 +145,7 @@ class RedisClusterDriver(TableDriver[NodeReport]):
     async def settle(
         self, desired: Sequence[Node], in_scope: Callable[[str], bool], done: Callable[[Observation], bool]
     ) -> Observation:
-        """After a change, also wait until gossip has spread it and new replicas have their data."""
+        """Observe the cluster, after waiting until gossip has spread the last change and new replicas are in sync."""
 
         async def is_calm() -> bool:
             table = (await self.observe(desired, in_scope)).member_table
@@ -234,6 +234,9 @@ class RedisClusterDriver(TableDriver[NodeReport]):
 
 
 def _identity(table: Optional[MemberTable], name: str) -> Optional[tuple[str, bool]]:
-    """Return a member's id and whether it is dead. The planner's permission to remove it depends on both."""
+    """Return a member's id and whether it is dead, or None if the table has no member of this name.
+
+    The planner's decision to remove a member is valid only while both values stay the same.
+    """
     entry = table.by_name.get(name) if table else None
     return (entry.id, entry.state == DEAD) if entry else None

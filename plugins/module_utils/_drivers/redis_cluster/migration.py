@@ -53,7 +53,10 @@ class KeyMigration:
         return moved
 
     async def move_batch(self, slots: int, is_resumed: bool = False) -> None:
-        """Open, empty and hand over some slots. With ``is_resumed``, each may be at any point of that sequence."""
+        """Migrate a set of slots: mark them as migrating, move their keys, and assign them to the target.
+
+        With ``is_resumed``, an interrupted run may have left each slot at any point of that sequence.
+        """
         source, target = self._source.connection, self._target.connection
         source_view, target_view = await asyncio.gather(
             source.call("CLUSTER", "NODES"), target.call("CLUSTER", "NODES")
@@ -81,11 +84,17 @@ class KeyMigration:
 
     @property
     def _patient(self) -> float:
-        """The timeout of a pipeline of SETSLOT. Valkey waits for the replicas in each call."""
+        """The longer timeout for a pipeline of CLUSTER SETSLOT commands.
+
+        Valkey waits for the node's replicas in each of these commands.
+        """
         return 4 * self._access.timeout
 
     async def _move_keys(self, slots: Sequence[int], ip: str, port: int) -> None:
-        """Move keys until the source reports each slot as empty. New keys of an open slot go to the target."""
+        """Move keys to the target until the source reports each slot as empty.
+
+        The slots cannot fill up again, because Redis creates the new keys of a migrating slot on the target.
+        """
         source = self._source.connection
         login = ("AUTH2", *self._access.credentials) if self._access.credentials else ()
         # REPLACE: a key that is on both nodes after a failed call is current on the source, which still serves it.

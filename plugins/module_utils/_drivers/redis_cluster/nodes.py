@@ -37,7 +37,10 @@ class Place(NamedTuple):
 
 
 def port_of(node: Node, config: Mapping[str, Any]) -> int:
-    """Return a node's client port: its own if the source is sure of it, else the option, else the default."""
+    """Return a node's client port: the port from the source, or else ``driver_config.port``, or else 6379.
+
+    A port that the source gives only as a hint is ignored.
+    """
     return int(node.known_port or config["port"] or DEFAULT_PORT)
 
 
@@ -89,7 +92,10 @@ class RedisNodes:
         return self._connections[place]
 
     async def read(self, node: Node) -> NodeReport:
-        """Read a node's own view. Only this method opens connections, so a change reaches the process that was read.
+        """Query a node for its own view of the cluster.
+
+        Only this method opens connections. A later change therefore reaches the same server process that was read, and
+        never one that has restarted since.
 
         :raises UnreachableError: the node gave no valid reply, or is not a cluster node.
         """
@@ -142,7 +148,7 @@ class RedisNodes:
         await asyncio.gather(*map(release, locked))
 
     def keep_only(self, nodes: Iterable[Node]) -> None:
-        """Close the connections to all other nodes, so that a long loop does not collect them."""
+        """Close the connections to all nodes except ``nodes``, so that unused ones do not pile up in a long loop."""
         for place in self._connections.keys() - set(map(self.place_of, nodes)):
             self._connections.pop(place).close()
 

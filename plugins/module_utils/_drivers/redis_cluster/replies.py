@@ -49,14 +49,21 @@ class Line(NamedTuple):
 
     @property
     def is_reached(self) -> bool:
-        """Whether the link works. A node keeps the flag ``fail`` for a while after it has returned."""
+        """Whether the reporting node has a working cluster bus link to the node of this line.
+
+        The flag ``fail`` alone does not count as a broken link, because it stays set for a while after a node has
+        returned.
+        """
         if "fail" in self.flags and self.awaits_pong:
             return False
         return self.is_connected and self.flags.isdisjoint(("fail?", "noaddr"))
 
     @property
     def member(self) -> Member:
-        """The entry for a member list. With ``noaddr``, another node has answered at the address."""
+        """This line as an entry of a member list.
+
+        A line with the flag ``noaddr`` gives no address, because a different node now answers at its old address.
+        """
         hosts = () if "noaddr" in self.flags or not self.port else filter(None, (self.ip, self.hostname))
         clients = tuple(Endpoint(host, self.port).authority for host in hosts)
         return Member(self.id, clients[-1] if clients else "", clients=clients, voter=bool(self.slots))
@@ -214,7 +221,10 @@ def _flags(text: str) -> frozenset[str]:
 
 @lru_cache(maxsize=1024)
 def _parse_slots(text: str) -> tuple[int, OpenSlots, OpenSlots]:
-    """Parse the end of a line. All nodes report the same text for a primary, hence the cache."""
+    """Parse the slot fields of a CLUSTER NODES line into the owned, the migrating and the importing slots.
+
+    The result is cached, because every node reports the same slot fields for a given primary.
+    """
     ranges = []
     open_slots: dict[str, dict[int, str]] = {">": {}, "<": {}}
     for word in text.split():

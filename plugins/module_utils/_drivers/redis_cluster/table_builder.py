@@ -62,7 +62,10 @@ def merged_list(reports: Iterable[NodeReport]) -> Optional[NodeReport]:
 
 
 def is_foreign(report: NodeReport, main: NodeReport) -> bool:
-    """Return True unless the node is a member. A member that was reset may have joined another cluster since."""
+    """Return True if the node of ``report`` is not a member of the cluster of ``main``.
+
+    Being listed is not enough: a member that was reset may have joined another cluster since.
+    """
     if report.id not in main.ids:
         return True
     return not report.blank and len(report.ids & main.ids) < min(2, len(main.ids))
@@ -86,7 +89,10 @@ def _listed_by(reports: Iterable[NodeReport]) -> frozenset[str]:
 
 
 def _best_line(number: str, reports: Sequence[NodeReport]) -> Line:
-    """Return the line with the most credible address of a node. Its own line keeps an old address."""
+    """Return the CLUSTER NODES line that most likely has the current address of the node with id ``number``.
+
+    A line from a peer that reaches the node is best. The node's line about itself may still show an old address.
+    """
     lines = []
     for report in reports:
         line = report.lines.get(number)
@@ -97,7 +103,10 @@ def _best_line(number: str, reports: Sequence[NodeReport]) -> Line:
 
 
 def is_lost(number: str, reports: Iterable[NodeReport]) -> bool:
-    """Return True if most of the members that list a node have found another node at its address."""
+    """Return True if most of the members that list the node with id ``number`` flag it as ``noaddr``.
+
+    The flag means that a node with another id answers at its address, as happens after a restart without the disk.
+    """
     flagged = ["noaddr" in report.lines[number].flags for report in reports if number in report.lines]
     return 2 * sum(flagged) > len(flagged)
 
@@ -217,9 +226,10 @@ class TableBuilder:
         )
 
     def _has_copy(self, replica: NodeReport, primary: Entry) -> bool:
-        """Return True if a replica holds the data of its primary.
+        """Return True if a replica still holds the data of its primary.
 
-        A replica follows an address. If an empty node answers there, the replica copies it after a few seconds.
+        A replica reconnects to its primary's address, whichever node answers there. If that node is empty, the replica
+        synchronises with it after a few seconds and so loses its own data.
         """
         if primary.state == RUNS:
             return replica.is_synced
@@ -238,7 +248,7 @@ class TableBuilder:
         return member.primary in shards.owners and not member.is_synced and self._running >= {name, member.primary}
 
     def _spare_note(self, shards: ShardMap) -> str:
-        """Name the members that no run will give a role with these options."""
+        """Return a note that names the empty nodes which get neither slots nor a primary under the current options."""
         spares = [name for name in sorted(self._running & self._desired) if shards.members[name].is_empty_primary]
         if not spares or self._rules.rebalance or shards.uncovered:
             return ""
@@ -259,7 +269,10 @@ class TableBuilder:
         )
 
     def _disagreements(self) -> Iterator[str]:
-        """Yield what gossip has yet to spread. Moving slots meanwhile could leave a slot with the wrong owner."""
+        """Yield a message for each fact on which the members do not agree yet, such as the owner of a slot.
+
+        Gossip normally resolves these. Moving slots before then could leave a slot with the wrong owner.
+        """
         owners = [report for report in self._reports.values() if report.own.slots]
         wait = "This normally clears within cluster-node-timeout"
         for report in self._reports.values():
@@ -279,10 +292,10 @@ class TableBuilder:
                     yield f"{self._names[report.id]} does not yet report cluster_state:ok. {wait}"
 
     def _migration(self) -> tuple[Optional[Migration], str]:
-        """Return the migration that a run left open, or else describe the one that something else is performing.
+        """Return the slot migration that an interrupted run left open, or a message about any other migration.
 
-        A run opens the highest slots of the source, several at a time, and redis-cli opens the lowest, one at a time.
-        So any controller can recognise an interrupted run, without stored state.
+        A run migrates the highest slots of the source, several at a time, whereas redis-cli migrates the lowest, one at
+        a time. Any controller can therefore recognise an interrupted run from the open slots, without stored state.
         """
         primaries = {number: report.own for number, report in self._reports.items() if not report.own.primary}
         for number in primaries:
@@ -333,7 +346,11 @@ def _union(sets: Iterable[int]) -> int:
 
 
 def _quorum_problem(entries: Sequence[Entry]) -> str:
-    """Describe a missing quorum. Primaries that lost their data cannot be the other side of a partition."""
+    """Return a message if a majority of the primaries is not running, and otherwise an empty string.
+
+    There is no message if every member that is not running has lost its data. The quorum guards against a partition,
+    and such members cannot be running as a second cluster on the other side of one.
+    """
     voters = [entry for entry in entries if entry.voter]
     running = sum(entry.state == RUNS for entry in voters)
     if running >= quorum_of(len(voters)) or all(entry.state == RUNS or entry.lost for entry in entries) or not voters:

@@ -21,7 +21,10 @@ from .transitive import MeshIsland, TransitiveRules, merge_islands
 
 class ExclusiveRules(TransitiveRules):
     def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Return None: an unsynchronised link counts as missing, and the member that lacks it rejoins."""
+        """Return None, because an unsynchronised link never blocks a removal under these rules.
+
+        Such a link counts as missing instead, and is repaired by making the member leave and rejoin.
+        """
         return None
 
     def _build_island(self, part: tuple[str, ...], views: Mapping[str, View]) -> MeshIsland:

@@ -48,7 +48,10 @@ class JoinsAloneRules(Rules):
         )
 
     def member_obstacle(self, name: str, observation: Observation) -> Optional[Obstacle]:
-        """Return an obstacle if the member holds the last replica of some data. A member list is never half updated."""
+        """Return an obstacle if the member holds the last replica of some data.
+
+        The base class's check for half-added members is not needed, because the shared member list changes atomically.
+        """
         return self._data_loss_obstacle(name, frozenset(), observation)
 
     def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:

@@ -67,7 +67,7 @@ class DataTableRules(VotingRules):
     def _join_obstacle(
         self, node: str, seed: Optional[str], discovery: Discovery, observation: Observation
     ) -> Optional[Obstacle]:
-        """Return why a node that has nothing to lose does not join now."""
+        """Return why an empty node may not join the cluster through the member ``seed`` now, or None if it may."""
         obstacle = self.removal_blocker(observation) or self._last_replica_obstacle(node, observation)
         if not obstacle and not seed:
             return Obstacle(
@@ -92,7 +92,10 @@ class DataTableRules(VotingRules):
 
 
 def _may_be_a_second_cluster(discovery: Discovery, observation: Observation) -> Optional[Obstacle]:
-    """Return a refusal if the join would create a cluster, while an unseen node may already be in one."""
+    """Return an obstacle if a join would create a new cluster although one may already exist.
+
+    An existing cluster cannot be ruled out while a listed node does not respond or the discovery is partial.
+    """
     if observation.member_table and len(observation.member_table.entries) > 1:
         return None
     unseen = discovery.names.difference(observation.views)

@@ -33,7 +33,7 @@ def first_primaries(members: Mapping[str, ShardMember], replicas: int) -> list[s
 
 
 def divide(slots: int, receivers: Sequence[str]) -> dict[str, int]:
-    """Divide slots evenly. The first receiver gets the lowest."""
+    """Divide a set of slots evenly among ``receivers``. The first receiver gets the lowest slot numbers."""
     shares = {}
     for left in range(len(receivers), 0, -1):
         shares[receivers[left - 1]] = highest_slots(slots, slot_count(slots) // left)

@@ -45,7 +45,10 @@ class ShardedRules(VotingRules):
     repair_command: str = "the system's repair tool"
 
     def is_settled(self, asked: str, observation: Observation) -> bool:
-        """A node runs a command at once or never, unless it is frozen with the command in its buffer."""
+        """Return True if an unanswered command that was sent to the member ``asked`` can no longer take effect.
+
+        Redis runs a command as soon as it reads it, so only a frozen node could still run the command later.
+        """
         table = observation.member_table
         return table is not None and not any(
             asked in (one.id, one.name) and one.state == SILENT for one in table.entries
@@ -332,7 +335,10 @@ def empty_primaries(table: MemberTable) -> list[str]:
 
 
 def _repairs(table: MemberTable) -> list[Action]:
-    """Return the most urgent repairs. They move no member in or out."""
+    """Return the actions of the most urgent repair: reconnecting members, a failover, or finishing a migration.
+
+    A repair never adds or removes a member.
+    """
     shards = shards_of(table)
     cut_off = [name for name in shards.cut_off if name in shards.desired]
     if cut_off:
@@ -388,7 +394,7 @@ def _changed(name: str) -> Obstacle:
 
 
 def _via(table: MemberTable, node: str) -> str:
-    """Return a running member that stands for the cluster in a step: another primary if there is one."""
+    """Return the running member through which a step on ``node`` is made, preferring a primary other than ``node``."""
     running: Sequence[Entry] = [entry for entry in table.entries if entry.state == RUNS]
     return min(running, key=lambda entry: (entry.name == node, not entry.voter, entry.name)).name
 

@@ -105,9 +105,9 @@ class VotingRules(Rules):
         return None
 
     def _addition_obstacle(self, observation: Observation, staying: AbstractSet[str]) -> Optional[Obstacle]:
-        """Return why no node may be added or promoted now.
+        """Return why no node may be added or promoted now, or None.
 
-        :param staying: the members that are not removed first.
+        :param staying: the members that the plan does not remove before its additions.
         """
         obstacle, table = self.removal_blocker(observation), observation.member_table
         for entry in table.voters if table and not obstacle else ():

@@ -52,7 +52,7 @@ Decrypt = Callable[[bytes, bytes], Optional[bytes]]
 
 
 def packet_parser(secret: Optional[str]) -> PacketParser:
-    """Return a function that extracts the node name from a packet, or raises UnreadableError.
+    """Return a function that extracts the node name from a packet, or raises UnreadablePacketError.
 
     :raises OptionError: ``secret`` cannot be written as UTF-8.
     :raises MissingLibraryError: there is a secret, and cryptography is missing.
@@ -73,14 +73,14 @@ def packet_parser(secret: Optional[str]) -> PacketParser:
 
 
 def parse_plain_heartbeat(packet: bytes) -> str:
-    """Return the node name in an unencrypted heartbeat; raise UnreadableError for any other packet."""
+    """Return the node name in an unencrypted heartbeat; raise UnreadablePacketError for any other packet."""
     if packet.startswith(_HEARTBEAT_PREFIX) and len(packet) <= MAX_BYTES:
         return _parse_node_name(packet)
     raise UnreadablePacketError(ENCRYPTED if _may_be_encrypted(packet) else NOT_A_HEARTBEAT)
 
 
 def parse_encrypted_heartbeat(packet: bytes, decrypt: Decrypt) -> str:
-    """Return the node name in an encrypted heartbeat; raise UnreadableError for any other packet."""
+    """Return the node name in an encrypted heartbeat; raise UnreadablePacketError for any other packet."""
     if packet.startswith(_HEARTBEAT_PREFIX):
         raise UnreadablePacketError(UNENCRYPTED)
     if not _may_be_encrypted(packet):

@@ -170,8 +170,9 @@ def _naming_rules(config: Mapping[str, Any]) -> NodeNamingRules:
 
 
 def _read_namespace(reader: ApiReader, namespace: str) -> list[PageContent]:
-    """
-    :raises DiscoveryError: it cannot be read, or there is nothing that is selected.
+    """Read the selected objects of one namespace.
+
+    :raises DiscoveryError: the namespace cannot be read, or no object in it matches the selection.
     """
     connection, config = reader
     lookup, naming = config["lookup"], _naming_rules(config)
