@@ -153,7 +153,7 @@ class _RunningCommand(asyncio.SubprocessProtocol):
         code = self._transport.get_returncode() if self._transport else None
         failure = None
         if code:
-            failure = f"failed with exit code {code}" if code > 0 else f"was killed by {_signal_name(-code)}"
+            failure = f"failed with exit code {code}" if code > 0 else f"was killed by {_signal_name(abs(code))}"
         return Finished(bytes(self.output), bytes(self._stderr), failure, len(self._stderr) >= _MAX_STDERR_BYTES)
 
     async def close(self) -> None:

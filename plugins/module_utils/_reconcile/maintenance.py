@@ -246,18 +246,17 @@ class MaintenanceRun:
 
     async def _discover(self) -> Discovery:
         """Return a recent discovery. Once one has succeeded, a failure of the source does not end the wait."""
+        cause = "the source lists no nodes"
         if _now() - self._discovered_at >= _DISCOVERY_INTERVAL:
             found = await self._poll_source()
             log_discovery(found)
             self._discovered_at = _now()
             if found.nodes and found.status != FAILED:
                 self._discovery = found
-            elif not self._discovery:
-                cause = (
-                    f"discovery failed: {'; '.join(found.reasons)}" if found.reasons else "the source lists no nodes"
-                )
-                raise RoundAborted(f"{cause}. Nothing was changed")
-        assert self._discovery  # noqa: S101 - the first discovery has set it, or raised
+            elif found.reasons:
+                cause = f"discovery failed: {'; '.join(found.reasons)}"
+        if not self._discovery:
+            raise RoundAborted(f"{cause}. Nothing was changed")
         return self._discovery
 
     def _member_name(self, discovery: Discovery, observation: Observation, rules: StopRules) -> str:

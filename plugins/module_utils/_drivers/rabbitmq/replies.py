@@ -105,9 +105,8 @@ class RabbitView(View):
 def parse_node_status(observer: str, answer: Any) -> RabbitView:
     """Parse the reply of ``node_status.erl``."""
     if _is_tuple(answer, 2) and answer[0] in INACTIVE_STATES:
-        return RabbitView(
-            observer, parse_node_names(answer[1], "its list of members") - {observer}, state=str(answer[0])
-        )
+        view = RabbitView(observer, parse_node_names(answer[1], "its list of members") - {observer})
+        return replace(view, state=str(answer[0]))
     if not _is_tuple(answer, 8):
         raise UnreachableError("its reply to the status query is malformed")
     version, store, cluster_id, members, running, partitioned, alarms, drained = answer

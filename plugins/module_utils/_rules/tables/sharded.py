@@ -44,14 +44,14 @@ class ShardedRules(VotingRules):
     create: bool = False
     repair_command: str = "the system's repair tool"
 
-    def is_settled(self, asked: str, observation: Observation) -> bool:
-        """Return True if an unanswered command that was sent to the member ``asked`` can no longer take effect.
+    def is_settled(self, called_member: str, observation: Observation) -> bool:
+        """Return True if an unanswered command that was sent to the member ``called_member`` can no longer take effect.
 
-        Redis runs a command as soon as it reads it, so only a frozen node could still run the command later.
+        A node runs a command as soon as it reads it, so only a frozen node could still run the command later.
         """
         table = observation.member_table
         return table is not None and not any(
-            asked in (one.id, one.name) and one.state == SILENT for one in table.entries
+            called_member in (one.id, one.name) and one.state == SILENT for one in table.entries
         )
 
     def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
@@ -233,29 +233,29 @@ class ShardedRules(VotingRules):
                 return obstacle._replace(detail=f"{obstacle.detail}. {advice}")
         return obstacle
 
-    def removals(self, name: str, going: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
+    def removals(self, name: str, leaving: frozenset[str], observation: Observation, detail: str) -> Iterator[Action]:
         table = observation.member_table
         if not table or name not in table.by_name:
             return
-        obstacle = self._obstacle_to_leave(name, table, going) or self._order_obstacle(name, going, table)
+        obstacle = self._obstacle_to_leave(name, table, leaving) or self._order_obstacle(name, leaving, table)
         if obstacle:
             yield Action(REFUSE, name, obstacle.reason, refused=PRUNE, detail=obstacle.detail)
         else:
             yield Action(PRUNE, name, Reason.NOT_DESIRED, _via(table, name), detail=detail)
 
     def _obstacle_to_leave(
-        self, name: str, table: MemberTable, going: Optional[AbstractSet[str]] = None
+        self, name: str, table: MemberTable, leaving: Optional[AbstractSet[str]] = None
     ) -> Optional[Obstacle]:
         """Return why removing a member is unsafe.
 
-        :param going: the members that the plan removes. None after planning, when any undesired member counts.
+        :param leaving: the members that the plan removes. None after planning, when any undesired member counts.
         """
         shards, entry = shards_of(table), table.by_name.get(name)
         if not entry or entry.may_be or name in shards.desired:
             return _changed(name)
         for other in table.entries:
-            is_going = other.name not in shards.desired if going is None else other.name in going
-            if other.state == SILENT or (other.state == DEAD and not other.lost and not is_going):
+            is_leaving = other.name not in shards.desired if leaving is None else other.name in leaving
+            if other.state == SILENT or (other.state == DEAD and not other.lost and not is_leaving):
                 return Obstacle(
                     Reason.NO_ANSWER,
                     f"{other.name} is unreachable, and would bring the member back when it returns, because every "
@@ -281,7 +281,7 @@ class ShardedRules(VotingRules):
             return Obstacle(Reason.DATA, detail)
         return _coverage_obstacle(table)
 
-    def _order_obstacle(self, name: str, going: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
+    def _order_obstacle(self, name: str, leaving: frozenset[str], table: MemberTable) -> Optional[Obstacle]:
         """Return why a member has to wait for other changes, or why the cluster cannot spare it."""
         shards = shards_of(table)
         if table.by_name[name].state == DEAD:
@@ -293,7 +293,7 @@ class ShardedRules(VotingRules):
         if table.missing:
             return Obstacle(Reason.CHANGING, f"it is removed after {min(table.missing)} has joined")
         # Primaries go before replicas, so that a shard keeps its replicas for as long as it has data.
-        first = min(going, key=lambda one: (one in table.alive, one not in shards.owners, one))
+        first = min(leaving, key=lambda one: (one in table.alive, one not in shards.owners, one))
         if first != name:
             return Obstacle(Reason.CHANGING, f"members are removed one at a time, and {first} is removed first")
         primary = shards.members[name].primary
