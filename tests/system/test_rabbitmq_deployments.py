@@ -295,12 +295,15 @@ class TestClusterWithQueues:
         self, nodes: list[Rabbit], stack: ExitStack, tmp_path: Path
     ) -> None:
         """The pod's quorum queue has the same Raft name as the cluster's, which still counts a replica there."""
+        with client(nodes[0].address) as shop:
+            shop.publish("mail", b"1")
         nodes[3] = pod = without_disk(nodes[3], stack, DEFINITIONS)
         result = heal(nodes, tmp_path)
         assert result["verdict"] == "whole", warnings(result)
         assert pod.members() == pod.replicas("orders") == names(nodes)
         with client(pod.address) as shop:
             assert shop.take("orders") == b"1"
+            assert shop.take("mail") == b"1"
 
     def test_dead_member_is_removed_from_streams_and_from_the_stream_coordinator(
         self, nodes: list[Rabbit], tmp_path: Path

@@ -20,7 +20,7 @@
 %%   1. Take the lock.
 %%   2. Disconnect all clients. Otherwise a message that is confirmed after step 3 would be deleted.
 %%   3. Check again that this node has no peers and no data, and no new or changed definition.
-%%   4. Delete this node's empty streams, and its servers of quorum queues and of the stream coordinator.
+%%   4. Delete this node's empty classic queues and streams, and its Ra servers.
 %%   5. If this node is still listed, stop RabbitMQ here and have the seed forget this node.
 %%   6. Join. RabbitMQ 3 must be stopped for that and is started again; RabbitMQ 4 restarts by itself.
 %%   7. Serve clients again, whatever the result.
@@ -57,9 +57,10 @@ join_if_empty(Seed, IsListed, Compared, Timeout) ->
 %% With Khepri, the reset keeps these servers (4.2.5). They would start again under the names of the cluster's servers,
 %% each as the leader of a group of its own. A quorum queue is not deleted as a queue: if its server follows the
 %% cluster's leader, that would delete the cluster's queue. A stream has a unique id.
+%% A classic queue that is not deleted can take the place of the cluster's queue of that name after the join (4.2.5).
 delete_raft_servers() ->
     [rpc:call(node(), rabbit_amqqueue, delete, [Queue, false, false, <<"selfheal.cluster">>], 10000)
-     || Queue <- all_queues(), is_stream(Queue)],
+     || Queue <- all_queues(), is_stream(Queue) orelse amqqueue:is_classic(Queue)],
     [ra:force_delete_server(quorum_queues, {RaName, node()})
      || {RaName, _} <- ra_directory:list_registered(quorum_queues)],
     [ra:force_delete_server(coordination, {RaName, node()})
