@@ -29,11 +29,11 @@ def test_next_run_continues_after_a_run_is_killed_after_any_change(tmp_path: Pat
         wanted = [*staying, newcomer]
         kill_after("etcd.driver.remove", params(wanted), tmp_path)
         assert len(hex_ids(staying[0])) == 2
-        kill_after("etcd.driver.add", params(wanted), tmp_path)
+        kill_after("etcd.driver.add_learner", params(wanted), tmp_path)
         assert wait_for_result(start_run(params(wanted), tmp_path))["verdict"] == "changing"
         newcomer.start(joins=staying)
         wait_until(newcomer.is_healthy, 30, "the newcomer")
-        kill_after("etcd.driver.promote", params(wanted), tmp_path)
+        kill_after("etcd.driver.promote_learner", params(wanted), tmp_path)
         result = wait_for_result(start_run(params(wanted), tmp_path))
         assert (result["verdict"], result["changed"]) == ("whole", False), result["warnings"]
 
