@@ -101,8 +101,8 @@ class ClusterSnapshot(Generic[R]):
     ``addresses``: the addresses of each host in the member list, empty if its name does not resolve.
     ``connected``: for each member id, the ids of its connected peers. ``lost``: the ids of members whose data is gone.
     Unless it responds, such a member matches no desired node, whatever its address. ``ports``: the ports of each
-    desired node. ``refusing``: the desired nodes whose host refused the connection. ``listed_as``: the name under which
-    the source listed a member in an earlier run, by id.
+    desired node. ``refusing``: the desired nodes whose host refused the connection. ``listed_as``: maps each member id
+    to the name under which the source listed that member in an earlier run.
     """
 
     main: R

@@ -12,12 +12,12 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from typing import AbstractSet, ClassVar, Iterable, Iterator, Mapping, Optional, Sequence
+from typing import AbstractSet, ClassVar, Iterator, Mapping, Optional, Sequence
 
 from ..._model.member_table import DEAD, RUNS, SILENT, Entry, MemberTable, quorum_of
 from ..._model.nodes import COMPLETE, Discovery
 from ..._model.observation import Observation
-from ..._model.plan import CONNECT, KEEP, PRUNE, REFUSE, Action
+from ..._model.plan import CONNECT, PRUNE, REFUSE, Action
 from ..._model.reasons import Operation, Reason
 from ..._model.shards import ShardMap, ShardMember, slots_text
 from ..base import Obstacle, last_replica_obstacle, refuse_connect
@@ -53,14 +53,6 @@ class ShardedRules(VotingRules):
         return table is not None and not any(
             called_member in (one.id, one.name) and one.state == SILENT for one in table.entries
         )
-
-    def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
-        for action in actions:
-            if action.kind == KEEP or action.operation:
-                yield action
-            else:
-                verb = action.refused or action.kind
-                yield action._replace(operation=self.operation(verb, action.node, observation.member_table))
 
     def operation(self, verb: str, node: str, table: Optional[MemberTable]) -> Operation:
         if verb == CONNECT:

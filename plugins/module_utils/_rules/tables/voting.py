@@ -172,7 +172,7 @@ class VotingRules(Rules):
 
     def with_operations(self, actions: Iterable[Action], observation: Observation) -> Iterator[Action]:
         for action in actions:
-            if action.kind == KEEP:
+            if action.kind == KEEP or action.operation:
                 yield action
             else:
                 verb = action.refused or action.kind
