@@ -15,3 +15,4 @@ bugfixes:
   - rabbitmq driver - a node with global parameters, user limits or virtual host metadata that the cluster lacks is refused as ``data``.
   - rabbitmq driver - a removed member is also removed from the stream coordinator, and on RabbitMQ 3.10 from its streams.
   - rabbitmq driver - a frozen member costs a run one timeout, and on RabbitMQ 3.10 does not make the other members time out.
+  - rabbitmq driver - a join to a cluster that has lost its majority is refused as ``no_quorum`` instead of ``split``.
