@@ -78,12 +78,12 @@ def wait_until_whole(nodes: Sequence[Rabbit], state: Path, **options: Any) -> No
 
 
 def eval_from_guide(node: Rabbit, function: str, **placeholders: str) -> None:
-    """Evaluate the guide's ``rabbitmqctl eval`` command that calls a function."""
+    """Evaluate the guide's ``rabbitmqctl eval`` command that calls a function, and repeat it during an election."""
     (command,) = [block.text for block in guide("rabbitmq") if block.language == "text" and function in block.text]
     (expression,) = [" ".join(found.split()) for found in re.findall(r"eval '([^']*)'", command) if function in found]
     for placeholder, value in placeholders.items():
         expression = expression.replace(placeholder, value)
-    node.eval(expression)
+    wait_until(lambda: not re.search("nodedown|noproc|unavailable|timeout", node.eval(expression, 100)), 60, function)
 
 
 @contextmanager
