@@ -136,7 +136,7 @@ def test_empty_source_removes_no_member(rows: list[Row], tmp_path: Any) -> None:
         setup.record("an empty source of etcd's members", before)
 
 
-def test_source_that_lists_one_of_three_removes_no_member(rows: list[Row], tmp_path: Any) -> None:
+def test_source_that_lists_one_of_three_members_removes_no_member(rows: list[Row], tmp_path: Any) -> None:
     with fault_setup(rows, tmp_path) as setup:
         before = hex_ids(setup.members[0])
         for _round in range(RUNS_PER_FAULT):
@@ -156,7 +156,7 @@ def test_frozen_listed_follower_stays(rows: list[Row], tmp_path: Any) -> None:
         setup.record("a member of etcd is frozen", before)
 
 
-def test_unlisted_member_is_removed_while_a_listed_one_is_dead(rows: list[Row], tmp_path: Any) -> None:
+def test_unlisted_member_is_removed_while_a_listed_member_is_dead(rows: list[Row], tmp_path: Any) -> None:
     """With five members, the quorum survives both. The dead member is still listed, so it stays."""
     with fault_setup(rows, tmp_path, 5) as setup:
         before = hex_ids(setup.members[0])

@@ -22,7 +22,7 @@ from tests.harness.waiting import wait_until
 INVENTORY = "strategy inventory"
 
 
-def test_faults_of_scripts_prune_nothing(rows: list[Row], tmp_path: Path) -> None:
+def test_failing_inventory_script_or_command_prunes_no_node(rows: list[Row], tmp_path: Path) -> None:
     with five_node_mesh(rows, INVENTORY, "inventory") as five:
         addresses = [node.address for node in five.nodes]
         four, last = InventoryScript(tmp_path / "four.sh"), InventoryScript(tmp_path / "last.sh")
@@ -61,7 +61,9 @@ def test_faults_of_scripts_prune_nothing(rows: list[Row], tmp_path: Path) -> Non
             last.lists([])
 
 
-def test_denied_region_prunes_nothing(rows: list[Row], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ec2_region_that_denies_access_prunes_no_node(
+    rows: list[Row], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """The mock has four of the five members. The fifth stands for an instance in the region that denies access."""
     with ec2() as cloud, five_node_mesh(rows, INVENTORY, "inventory") as five:
         for name in [name for name in os.environ if name.startswith(("AWS_", "EC2_"))]:

@@ -156,7 +156,7 @@ def test_node_that_joins_during_a_run_stays(rows: list[Row]) -> None:
 
 
 @pytest.mark.parametrize("way", ["stopped", "killed"])
-def test_node_that_stops_during_a_run_costs_no_other_link(rows: list[Row], way: str) -> None:
+def test_node_that_stops_during_a_run_does_not_break_other_links(rows: list[Row], way: str) -> None:
     with members(rows, 6) as six:
         *staying, leaving, stray = six.nodes
 
@@ -175,7 +175,7 @@ def test_node_that_stops_during_a_run_costs_no_other_link(rows: list[Row], way: 
         assert is_whole(staying)
 
 
-def test_mesh_is_whole_after_ten_restarts(rows: list[Row]) -> None:
+def test_mesh_is_fully_connected_after_ten_restarts(rows: list[Row]) -> None:
     with members(rows, 5) as five, ExitStack() as stack:
         *staying, first, second = five.nodes
         running = {first.address: first, second.address: second}
@@ -207,7 +207,7 @@ def test_listed_name_with_a_port_matches_its_member(rows: list[Row]) -> None:
         ("protect as a bare host", "{host}"),
     ],
 )
-def test_protect_matches_in_any_spelling(rows: list[Row], fault: str, protect: str) -> None:
+def test_protect_option_matches_any_spelling_of_a_node_name(rows: list[Row], fault: str, protect: str) -> None:
     with members(rows, 5) as five:
         five.group = "input"
         *others, last = five.nodes

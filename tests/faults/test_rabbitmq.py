@@ -87,7 +87,7 @@ def test_empty_source_removes_no_member(brokers: FaultSetup) -> None:
     brokers.run_during("an empty source of RabbitMQ's members", [])
 
 
-def test_source_that_lists_one_of_three_removes_no_member(brokers: FaultSetup) -> None:
+def test_source_that_lists_one_of_three_members_removes_no_member(brokers: FaultSetup) -> None:
     brokers.run_during("1 of RabbitMQ's 3 members listed, any number may go", brokers.nodes[:1])
 
 

@@ -96,7 +96,7 @@ def test_wrong_source_removes_no_member(rows: list[Row]) -> None:
         assert [len(node.slots) for node in cluster[:3]] == [5461, 5461, 5462]
 
 
-def test_operators_resharding_blocks_every_change(rows: list[Row]) -> None:
+def test_manual_resharding_in_progress_blocks_every_change(rows: list[Row]) -> None:
     with redis_cluster(replicas=0) as cluster:
         leaving, target, new = cluster[0], cluster[1], cluster.newcomer()
         target.call("CLUSTER", "SETSLOT", 0, "IMPORTING", leaving.id)
@@ -108,7 +108,7 @@ def test_operators_resharding_blocks_every_change(rows: list[Row]) -> None:
         add_row(rows, "an operator is resharding", cluster, [result])
 
 
-def test_drain_whose_controller_was_killed_is_resumed_by_another(rows: list[Row]) -> None:
+def test_drain_is_resumed_by_another_controller_after_the_first_is_killed(rows: list[Row]) -> None:
     with redis_cluster(replicas=0, keys=20000, first_slots=600) as cluster:
         leaving, staying = cluster[0], cluster[1:]
         with Writer(cluster) as writer:
@@ -155,7 +155,7 @@ def test_target_that_dies_in_mid_migration_loses_no_key(rows: list[Row]) -> None
         add_row(rows, "the target dies in mid-migration", cluster, [first, *results], [leaving, target])
 
 
-def test_member_that_is_frozen_during_forget_is_caught_up_later(rows: list[Row]) -> None:
+def test_removal_completes_in_a_later_run_if_a_member_freezes_during_cluster_forget(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         dead, frozen, staying = cluster[5], cluster[4], cluster[:5]
         dead.kill()
@@ -187,7 +187,7 @@ def test_dead_member_that_returns_before_its_removal_is_not_reset(rows: list[Row
         add_row(rows, "a dead member returns just before its removal", cluster, [result])
 
 
-def test_nothing_is_forgotten_while_a_listed_member_is_down(rows: list[Row]) -> None:
+def test_no_member_is_removed_while_a_listed_member_is_unresponsive(rows: list[Row]) -> None:
     with redis_cluster() as cluster:
         dead, frozen = cluster[5], cluster[4]
         dead.kill()
@@ -200,7 +200,7 @@ def test_nothing_is_forgotten_while_a_listed_member_is_down(rows: list[Row]) -> 
 
 
 @pytest.mark.parametrize("fault", ["garbage", "silence"])
-def test_garbage_or_silence_at_each_call_of_a_drain_loses_no_key(rows: list[Row], fault: str) -> None:
+def test_invalid_or_missing_reply_at_any_step_of_a_drain_loses_no_key(rows: list[Row], fault: str) -> None:
     """Each run gets one bad reply, at a later call than the run before. The server has run the command."""
     migration = (
         ["MIGRATESLOTS"] if has_atomic_migration() else ["IMPORTING", "MIGRATING", "GETKEYSINSLOT", "MIGRATE", "NODE"]
@@ -232,7 +232,7 @@ def test_garbage_or_silence_at_each_call_of_a_drain_loses_no_key(rows: list[Row]
         add_row(rows, f"{fault} at each call of a drain", cluster, results, cluster[:1])
 
 
-def test_two_controllers_without_shared_state_drain_one_primary(rows: list[Row]) -> None:
+def test_two_controllers_draining_the_same_primary_lose_no_write(rows: list[Row]) -> None:
     with redis_cluster(replicas=0, keys=20000, first_slots=600) as cluster:
         topology = topology_of(cluster.topology(cluster[1:], LIVE))
         with Writer(cluster) as writer, ThreadPoolExecutor() as threads:

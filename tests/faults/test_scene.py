@@ -14,7 +14,7 @@ from tests.harness.paths import ROOT
 from tests.harness.waiting import wait_until
 
 
-def test_cut_link_between_healthy_nodes_is_counted() -> None:
+def test_fault_harness_detects_a_cut_link_between_healthy_nodes() -> None:
     rows: list[Row] = []
     with five_node_mesh(rows, "control", "static") as five:
         one, other, *_rest, gone = five.nodes
@@ -30,7 +30,7 @@ def test_cut_link_between_healthy_nodes_is_counted() -> None:
     assert rows[0].dropped > 0
 
 
-def test_rows_in_the_guide_are_expected_rows() -> None:
+def test_fault_table_in_the_guide_matches_the_expected_results() -> None:
     guide = (ROOT / "docs" / "docsite" / "rst" / "faults.rst").read_text()
     expected = (ROOT / "tests" / "faults" / "expected.csv").read_text().splitlines()
     without_last_column = re.findall(r"^   ((?:DNS|Kubernetes), .*), .*$", guide, re.MULTILINE)

@@ -81,7 +81,7 @@ def client(tmp_path: Path) -> Iterator[Client]:
         yield Client(controller, tmp_path)
 
 
-def test_double_validates_schedules_like_awx(client: Client) -> None:
+def test_fake_awx_validates_schedules_like_real_awx(client: Client) -> None:
     def refused(rrule: str = _RRULE, **fields: Any) -> str:
         return client.refused(
             "schedules", **{"name": "x", "unified_job_template": client.template, "rrule": rrule, **fields}
@@ -99,7 +99,7 @@ def test_double_validates_schedules_like_awx(client: Client) -> None:
     assert client.post("schedules", name="x", unified_job_template=client.template, rrule=_RRULE)["enabled"] is True
 
 
-def test_double_validates_credentials_like_awx(client: Client) -> None:
+def test_fake_awx_validates_credentials_like_real_awx(client: Client) -> None:
     def of(env: dict[str, str], **fields: Any) -> dict[str, Any]:
         inputs = {"fields": [{"id": "COOKIE", "label": "COOKIE", "secret": True}]}
         injectors = {"file": {"template.COOKIE": "{{ COOKIE }}"}, "env": env}
@@ -139,7 +139,7 @@ def test_inventory_update_needs_a_galaxy_credential_and_a_collections_path(clien
     assert updated(**environment).startswith("successful")
 
 
-def test_double_reports_a_missing_playbook_and_a_failed_project_update(client: Client) -> None:
+def test_fake_awx_reports_a_missing_playbook_and_a_failed_project_update(client: Client) -> None:
     assert "Playbook not found" in client.refused("job_templates", **client.job_template(playbook="other.yml"))
     # A later update can fail and leave the project failed, which is why the role checks the outcome
     del client.controller.repositories[_URL]

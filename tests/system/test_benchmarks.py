@@ -26,19 +26,19 @@ def _finding(size: int, ours: float, theirs: float, goals: Mapping[str, float] |
     )
 
 
-def test_a_ratio_is_the_median_of_pairs() -> None:
+def test_benchmark_ratio_is_the_median_of_the_ratios_of_paired_runs() -> None:
     found = Finding("Work", 10, {"ours": [1.0, 9.0, 2.0], "theirs": [1.0, 3.0, 1.0]}, goals={"theirs": 1.9})
     assert found.ratio("theirs") == 2.0
     assert found.reached("theirs") is False
     assert "ours is 2.00 × (NOT REACHED: 1.90 ×)" in text(found)
 
 
-def test_goal_below_one_is_shown_as_a_speedup() -> None:
+def test_benchmark_goal_ratio_below_one_is_shown_as_a_speedup() -> None:
     assert "ours is 10.0 × faster (reached: 5.0 × faster)" in text(_finding(10, 1, 10, goals={"theirs": 0.2}))
     assert "(NOT REACHED: 20.0 × faster)" in text(_finding(10, 1, 10, goals={"theirs": 0.05}))
 
 
-def test_absolute_goal_is_shown_as_reached_or_not() -> None:
+def test_absolute_benchmark_goal_is_shown_as_reached_or_not_reached() -> None:
     assert "reached: at most 2 s" in text(Finding("Work", 1, {"ours": [1.5]}, at_most=2.0))
     assert "NOT REACHED: at most 1 s" in text(Finding("Work", 1, {"ours": [1.5]}, at_most=1.0))
 
@@ -48,12 +48,12 @@ def test_goal_with_an_unmeasured_baseline_is_shown_as_not_compared() -> None:
     assert text(found).splitlines()[-1].split() == ["theirs", "not", "compared"]
 
 
-def test_growth_exponent_is_shown_between_sizes() -> None:
+def test_benchmark_report_shows_the_growth_exponent_between_sizes() -> None:
     found = [_finding(size, seconds, 1) for size, seconds in ((1, 1), (10, 10), (100, 1000))]
     assert growth(found) == "Work, 1 to 10 to 100: ours grows with the size to the power of 1.00, 2.00"
 
 
-def test_findings_are_saved_and_loaded_unchanged(tmp_path: Path) -> None:
+def test_benchmark_results_are_saved_and_loaded_unchanged(tmp_path: Path) -> None:
     found = [_finding(10, 1, 2, goals={"theirs": 1.0}), Finding("Other", 1, {"ours": [0.0]}, unit="links", at_most=0)]
     findings.write(tmp_path / "work.json", found)
     assert findings.read(tmp_path / "work.json") == found

@@ -78,7 +78,7 @@ def test_exit_code_follows_the_worst_verdict_that_is_not_allowed(
     ("callback", "stream"),
     [("default", "stdout"), ("minimal", "stdout"), ("oneline", "stdout"), ("stats_json", "stderr")],
 )
-def test_each_topology_is_a_line_under_each_callback(
+def test_check_prints_one_line_per_topology_with_any_stdout_callback(
     ansible: Ansible, inventory: str, tmp_path: Path, callback: str, stream: str
 ) -> None:
     output = tmp_path / "check.json"
@@ -143,7 +143,9 @@ def test_unwritable_output_and_unknown_verdict_are_errors(ansible: Ansible, inve
 
 
 @pytest.mark.parametrize(("limit", "code", "word"), [("chat", 0, "OK"), ("web", 2, "CRITICAL"), ("pay", 3, "UNKNOWN")])
-def test_nagios_plugin_maps_the_exit_code(ansible: Ansible, inventory: str, limit: str, code: int, word: str) -> None:
+def test_nagios_plugin_converts_the_check_exit_code_to_a_nagios_status(
+    ansible: Ansible, inventory: str, limit: str, code: int, word: str
+) -> None:
     plugin = ROOT / "docs" / "examples" / "nagios" / "check_clusters.sh"
     run = ansible.run(str(plugin), inventory, "--limit", limit)
     assert (run.code, run.stdout.split(":")[0]) == (code, word), run.output

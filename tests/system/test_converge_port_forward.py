@@ -81,7 +81,9 @@ def refused(result: dict[str, Any]) -> list[tuple[str, str]]:
     return [(action["node"], action["reason"]) for action in result["refused"]]
 
 
-def test_a_split_cluster_is_healed_and_follows_its_pods(pods: Pods, ansible: Ansible, tmp_path: Path) -> None:
+def test_split_cluster_is_healed_and_membership_follows_pod_changes(
+    pods: Pods, ansible: Ansible, tmp_path: Path
+) -> None:
     nodes = pods.nodes
     join(nodes[:2])
     join(nodes[2:])
@@ -134,7 +136,7 @@ def test_unreachable_unlisted_member_is_not_pruned(pods: Pods) -> None:
     assert lost_links(nodes[:3], but=[nodes[3]]) == {}
 
 
-def test_unreachable_pod_costs_only_one_timeout(pods: Pods) -> None:
+def test_unreachable_pod_delays_the_run_by_only_one_timeout(pods: Pods) -> None:
     nodes, api = pods.nodes, pods.api
     api.hang(on="/chat-3/portforward")
     with within(TIMEOUT, work=1.5):

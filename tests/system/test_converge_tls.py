@@ -83,7 +83,9 @@ def test_member_with_a_bad_certificate_is_reported_and_the_others_converge(
         assert is_whole(healthy)
 
 
-def test_unresponsive_node_costs_one_timeout(authority: CertificateAuthority, driver_config: dict[str, Any]) -> None:
+def test_unresponsive_node_delays_the_run_by_only_one_timeout(
+    authority: CertificateAuthority, driver_config: dict[str, Any]
+) -> None:
     with beams(3, tls=NodeTls(authority)) as nodes, socket.socket() as hole:
         join(nodes)
         (address,) = loopback_addresses(1)

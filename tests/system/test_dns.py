@@ -42,7 +42,7 @@ def hosts(found: Discovery) -> list[str | None]:
 
 
 @pytest.mark.parametrize("tcp", [False, True], ids=["UDP", "TCP"])
-def test_the_records_are_the_nodes_and_nothing_is_cached(ns: Nameserver, tcp: bool) -> None:
+def test_each_address_record_becomes_a_node_and_answers_are_not_cached(ns: Nameserver, tcp: bool) -> None:
     config = {**ns.config, "tcp": tcp}
     assert hosts(read(config)) == ["127.0.8.1", "127.0.8.2", "::1"]
     ns.set_addresses(APP, ["127.0.8.3"])
@@ -52,7 +52,7 @@ def test_the_records_are_the_nodes_and_nothing_is_cached(ns: Nameserver, tcp: bo
 @pytest.mark.parametrize(
     ("types", "found"), [(["A"], ["127.0.8.1", "127.0.8.2"]), (["AAAA"], ["::1"]), (["AAAA", "AAAA"], ["::1"])]
 )
-def test_types_pick_the_address_family(ns: Nameserver, types: list[str], found: list[str]) -> None:
+def test_types_option_selects_the_address_family(ns: Nameserver, types: list[str], found: list[str]) -> None:
     assert hosts(read({**ns.config, "types": types})) == found
 
 
@@ -76,19 +76,19 @@ def test_discovery_records_the_server_time_and_ttl_of_each_answer(ns: Nameserver
     assert [one.ttl for one in read({**ns.config, "types": ["A"]}).answers] == [TTL]
 
 
-def test_aliases_are_followed_to_the_end(ns: Nameserver) -> None:
+def test_cname_chain_is_followed_to_its_addresses(ns: Nameserver) -> None:
     ns.replace(APP, CNAME=["a.test."])
     ns.replace("a.test", CNAME=["b.other."])
     ns.set_addresses("b.other", ["127.0.8.7"])
     assert hosts(read(ns.config)) == ["127.0.8.7"]
 
 
-def test_dangling_alias_fails_the_discovery(ns: Nameserver) -> None:
+def test_dangling_cname_fails_the_discovery(ns: Nameserver) -> None:
     ns.replace(APP, CNAME=["gone.other."])
     assert read(ns.config).status == FAILED
 
 
-def test_alias_loop_fails_the_discovery(ns: Nameserver) -> None:
+def test_cname_loop_fails_the_discovery(ns: Nameserver) -> None:
     ns.replace(APP, CNAME=["a.other."])
     ns.replace("a.other", CNAME=[f"{APP}."])
     found = read(ns.config)
@@ -110,7 +110,7 @@ def test_name_without_addresses_is_a_complete_empty_discovery(ns: Nameserver) ->
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)
 
 
-def test_a_zone_that_is_not_served_fails(ns: Nameserver) -> None:
+def test_query_for_a_zone_that_is_not_served_fails_the_discovery(ns: Nameserver) -> None:
     found = read({**ns.config, "query": "app.example.org"})
     assert found.status == FAILED
     assert "REFUSED: the server does not serve" in found.reasons[0]

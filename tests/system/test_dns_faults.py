@@ -100,7 +100,7 @@ def test_failure_of_one_record_type_makes_the_discovery_partial(fault: Fault) ->
     assert found.reasons[0].startswith(f"DNS query {APP} AAAA: nameserver {ns.spec}: ")
 
 
-def test_failed_type_beside_an_empty_type_fails_the_discovery() -> None:
+def test_discovery_fails_if_one_record_type_fails_and_the_other_is_empty() -> None:
     with faulty_nameserver(faults.by_type(A=faults.records({}), AAAA=faults.rcode("SERVFAIL"))) as ns:
         assert read(ns.config).status == FAILED
 
@@ -217,7 +217,7 @@ def test_discovery_ttl_includes_aliases_but_cache_ttl_does_not() -> None:
     assert [(one.question, one.ttl) for one in found.answers] == [(f"{APP} A", 30.0)]
 
 
-def test_empty_answer_is_tracked_separately_from_records() -> None:
+def test_ttl_of_an_empty_answer_is_tracked_separately_from_the_ttl_of_records() -> None:
     fault = faults.records({})
     with faulty_nameserver(lambda query, transport: fault(query, transport)) as ns:
         (nothing,) = read({**ns.config, "types": ["A"]}).answers
@@ -235,13 +235,15 @@ def test_empty_answer_is_tracked_separately_from_records() -> None:
         pytest.param(dns.flags.AA | dns.flags.RA, False, id="CoreDNS with what it has cached of a recursive one"),
     ],
 )
-def test_only_an_authoritative_non_recursive_server_is_the_source(flags: int, from_source: bool) -> None:
+def test_answer_counts_as_uncached_only_from_an_authoritative_non_recursive_server(
+    flags: int, from_source: bool
+) -> None:
     with faulty_nameserver(faults.records(ONE_RECORD_EACH, flags=flags)) as ns:
         found = read({**ns.config, "types": ["A"]})
     assert [one.from_source for one in found.answers] == [from_source]
 
 
-def test_a_cache_gives_the_same_sample_until_its_ttl_is_over() -> None:
+def test_caching_resolver_returns_the_same_subset_of_records_until_the_ttl_expires() -> None:
     now = [0.0]
     addresses = [f"127.0.8.{number}" for number in range(1, 13)]
     fault = faults.cached(faults.samples(addresses, 8, seed=1), ttl=20, clock=lambda: now[0])
@@ -304,7 +306,7 @@ def test_without_edns_a_truncated_answer_still_goes_to_tcp() -> None:
     ],
     ids=["the same", "silence", "garbage", "NXDOMAIN", "truncated"],
 )
-def test_failure_without_edns_too_fails_the_discovery(second: Fault, reason: str) -> None:
+def test_discovery_fails_if_the_retry_without_edns_also_fails(second: Fault, reason: str) -> None:
     with faulty_nameserver(faults.for_edns(faults.rcode("SERVFAIL"), second)) as ns:
         found = read({**ns.config, "types": ["A"], "timeout": timeout_of(second)})
     assert (found.status, found.nodes) == (FAILED, ())

@@ -121,7 +121,7 @@ def false_absence_rate(members: int, cached: bool, trials: int, seed: int = 7) -
 
 @pytest.mark.parametrize("cached", [False, True], ids=["no cache", "a cache"])
 @pytest.mark.parametrize("members", SIZES)
-def test_hour_of_looping_prunes_no_member(members: int, cached: bool) -> None:
+def test_loop_over_partial_dns_answers_prunes_no_member_in_an_hour(members: int, cached: bool) -> None:
     simulation = Simulation(members, cached)
     result = simulation.loop(AN_HOUR).result()
     expected = false_absence_rate(members, cached, trials=200)
@@ -133,7 +133,7 @@ def test_hour_of_looping_prunes_no_member(members: int, cached: bool) -> None:
 
 
 @pytest.mark.parametrize("members", SIZES)
-def test_day_of_single_runs_prunes_no_member(members: int) -> None:
+def test_single_runs_over_partial_dns_answers_prune_no_member_in_a_day(members: int) -> None:
     simulation = Simulation(members, cached=members % 2 == 0)
     records = run(simulation.single_runs(SECONDS_PER_DAY))
     assert len(records) == SECONDS_PER_DAY / A_MINUTE
@@ -185,7 +185,7 @@ def test_long_lived_cache_leaves_the_prune_unconfirmed_with_a_warning() -> None:
     assert any("may be cached" in warning for warning in record.warnings)
 
 
-def test_a_confirmation_waits_for_the_cache_within_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_prune_confirmation_waits_for_a_short_dns_ttl_to_expire(monkeypatch: pytest.MonkeyPatch) -> None:
     """The confirming poll waits for the TTL, not just for the policy's two seconds."""
     simulation = Simulation(9, cached=True, absent_for=0, confirmation_interval=2)
     times = []

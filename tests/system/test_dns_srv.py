@@ -112,7 +112,7 @@ def test_member_is_tried_at_each_additional_address(ns: Nameserver) -> None:
     assert seen["members"] == [node.name]
 
 
-def test_root_target_is_a_complete_empty_discovery(ns: Nameserver) -> None:
+def test_srv_record_with_a_dot_as_target_gives_a_complete_empty_discovery(ns: Nameserver) -> None:
     ns.replace(APP, SRV=["0 0 0 ."])
     found = read({"query": APP, **ns.config})
     assert (found.status, found.nodes, found.ttl) == (COMPLETE, (), TTL)

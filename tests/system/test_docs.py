@@ -45,7 +45,7 @@ RUN_BY = {
     "ec2": "test_recipes.py::test_ec2_recipe_converges_in_a_single_run_and_in_a_loop",
     "eda": "test_execution_environment.py::test_systemd_accepts_the_example_eda_unit",
     "extending": "test_docs_changes.py::test_example_strategy_discovers_nodes",
-    "nagios": "test_check.py::test_nagios_plugin_maps_the_exit_code",
+    "nagios": "test_check.py::test_nagios_plugin_converts_the_check_exit_code_to_a_nagios_status",
     "postgresql": "test_recipes.py::test_postgresql_recipe_converges_and_fails_safely",
     "prometheus": "test_prometheus.py::test_example_alerts_are_valid_and_pass_their_unit_tests",
     "webhook": "test_role_events.py::test_webhook_from_the_guide_receives_verdict_changes",
@@ -61,7 +61,7 @@ RUN_BY_PAGE = {
     ("redis_cluster.rst", "text"): "test_docs_redis_cluster.py::test_guide_creates_grows_and_shrinks_a_cluster",
     ("awx.rst", "yaml+jinja"): "test_awx_jobs.py::test_prune_workflow_waits_for_approval",
 }
-_TASKS = "test_role_tasks.py::test_the_documented_tasks_heal_and_then_change_nothing"
+_TASKS = "test_role_tasks.py::test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing"
 _RELEASE = "test_docs_elixir.py::test_documented_release_forms_a_cluster"
 RUN_BY_FILE = {
     ("elixir.rst", "mix.exs"): _RELEASE,

@@ -359,7 +359,7 @@ class TestConnectionErrors:
 
 
 class TestTimeouts:
-    def test_frozen_node_accepts_the_connection_and_times_out_as_silent(self) -> None:
+    def test_connection_to_a_frozen_node_is_accepted_and_then_times_out(self) -> None:
         with beams(1) as (node,):
 
             async def call_until_late(connection: NodeConnection) -> None:

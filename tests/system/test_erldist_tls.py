@@ -160,7 +160,9 @@ class TestTlsConnection:
         with beams(1, tls=NodeTls(authority)) as (node,):
             with_connection(node, client_options, work)
 
-    def test_ticks_keep_the_connection(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
+    def test_tick_messages_keep_an_idle_tls_connection_open(
+        self, authority: CertificateAuthority, client_options: dict[str, str]
+    ) -> None:
         async def work(connection: NodeConnection) -> None:
             assert await rpc(connection, "timer", "sleep", [4_000], 20) == "ok"
             assert not connection.closed
@@ -237,7 +239,9 @@ class TestTlsOnOneSideOnly:
         where = f"{mutual_tls_node.name} ({mutual_tls_node.address}:{mutual_tls_node.port})"
         assert caught.value.reason == f"{where} requires TLS: set driver_config.tls"
 
-    def test_a_frozen_member_is_silent(self, authority: CertificateAuthority, client_options: dict[str, str]) -> None:
+    def test_frozen_tls_node_is_reported_as_unresponsive(
+        self, authority: CertificateAuthority, client_options: dict[str, str]
+    ) -> None:
         with beams(1, tls=NodeTls(authority)) as (node,):
             node.freeze()
             with pytest.raises(CallTimeout, match="sent no data.* TLS handshake") as caught:

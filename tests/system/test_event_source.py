@@ -43,7 +43,7 @@ def test_documented_options_match_the_spec() -> None:
     assert documented == SPEC
 
 
-def test_watch_of_a_source_that_cannot_be_watched_polls_with_one_warning(caplog: pytest.LogCaptureFixture) -> None:
+def test_source_without_watch_support_falls_back_to_polling_with_one_warning(caplog: pytest.LogCaptureFixture) -> None:
     async def test(events: Events) -> None:
         assert [(await events.next())["event"] for _ in range(2)] == ["started", "unchanged"]
 
@@ -66,7 +66,7 @@ def test_polling_reports_joined_and_left_nodes() -> None:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1)
 
 
-def test_source_outage_reports_no_leaves(caplog: pytest.LogCaptureFixture) -> None:
+def test_source_outage_reports_no_node_as_left(caplog: pytest.LogCaptureFixture) -> None:
     async def test(events: Events) -> None:
         await events.next()
         server.stop()
@@ -114,7 +114,7 @@ def test_failed_first_discovery_is_retried_long_before_the_interval_ends() -> No
         run_source(test, topologies={"web": web_topology(server)}, interval=LONG_INTERVAL)
 
 
-def test_outage_and_recovery_are_reported_after_the_pause() -> None:
+def test_outage_and_recovery_events_are_delayed_by_the_pause_option() -> None:
     pause = 1.5
 
     async def test(events: Events) -> None:
@@ -130,7 +130,7 @@ def test_outage_and_recovery_are_reported_after_the_pause() -> None:
         run_source(test, topologies={"web": web_topology(server)}, interval=0.1, pause=pause)
 
 
-def test_suddenly_empty_source_is_reported_without_leaves(caplog: pytest.LogCaptureFixture) -> None:
+def test_suddenly_empty_source_is_reported_but_no_node_is_reported_as_left(caplog: pytest.LogCaptureFixture) -> None:
     async def test(events: Events) -> None:
         await events.next()
         api.remove_pod("chat-1")
@@ -195,7 +195,7 @@ def test_failing_topology_does_not_affect_the_others() -> None:
         run_source(test, topologies={"chat": chat, "web": web_topology(server)}, interval=0.1)
 
 
-def test_unchanged_event_is_repeated() -> None:
+def test_repeat_option_emits_an_unchanged_event_periodically() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["event"] == "started"
         for _time in range(2):

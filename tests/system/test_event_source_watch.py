@@ -82,7 +82,7 @@ def _add_pods(api: KubeDouble, numbers: range) -> None:
         api.add_pod(f"chat-{number}", f"10.1.0.{number}")
 
 
-def test_unreadable_namespace_causes_no_leaves() -> None:
+def test_unreadable_namespace_reports_no_node_as_left() -> None:
     async def test(events: Events) -> None:
         assert (await events.next())["desired"] == ["chat@10.1.0.1", "chat@10.1.0.2"]
         api.fail(403, namespace="other")

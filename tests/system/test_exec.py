@@ -47,7 +47,7 @@ def test_nodes_are_linked_in_pairs_and_an_undesired_node_is_removed_from_every_l
     assert files.heal(staying)["changed"] is False
 
 
-def test_removal_that_spreads_by_itself_runs_the_command_once(files: FileCluster) -> None:
+def test_disconnect_command_runs_once_if_the_cluster_propagates_the_removal(files: FileCluster) -> None:
     """A second call would fail here, as ``rm`` does for a file that is gone."""
     files.heal()
     *staying, stray = files.names
@@ -143,7 +143,7 @@ def test_failed_prune_is_not_reported_as_done(files: FileCluster) -> None:
 
 
 @pytest.mark.parametrize("they_stay", [True, False])
-def test_nodes_pruned_together_do_not_verify_each_other(tmp_path: Path, they_stay: bool) -> None:
+def test_removal_of_several_nodes_is_verified_only_on_the_remaining_members(tmp_path: Path, they_stay: bool) -> None:
     """After their removal, the pruned nodes either keep listing each other or stop responding."""
     files = FileCluster(tmp_path, 6)
     files.heal()

@@ -73,7 +73,7 @@ def test_playbooks_work_with_the_documented_inventory(ansible: Ansible, tmp_path
         assert is_whole(nodes)
 
 
-def test_two_islands_are_merged() -> None:
+def test_two_separate_serf_clusters_are_merged() -> None:
     with agents(5) as nodes:
         join(nodes[:3])
         join(nodes[3:])
@@ -123,7 +123,7 @@ def test_failed_agent_is_pruned_only_when_discovery_stops_listing_it() -> None:
         assert statuses(kept.name, staying) == {"failed"}
 
 
-def test_a_live_agent_is_not_forced_out() -> None:
+def test_live_serf_agent_is_not_pruned() -> None:
     with agents(4) as nodes:
         join(nodes)
         *staying, stray = nodes
@@ -161,7 +161,7 @@ def test_serf_accepts_unknown_names_and_an_empty_filter_result_is_an_error() -> 
             heal([lone], list_nodes=filtered)
 
 
-def test_frozen_agents_cost_one_timeout_per_phase() -> None:
+def test_frozen_agents_delay_each_phase_by_only_one_timeout() -> None:
     with agents(6) as nodes:
         # With a third responsive agent, gossip might miss it, which would cost a second round of timeouts.
         staying, frozen = nodes[:2], nodes[2:]
@@ -175,7 +175,7 @@ def test_frozen_agents_cost_one_timeout_per_phase() -> None:
         }
 
 
-def test_names_that_the_cluster_does_not_use_change_nothing() -> None:
+def test_run_fails_without_changes_if_serf_uses_other_names_than_the_source() -> None:
     with agents(3) as nodes:
         join(nodes)
         by_address: dict[str, Any] = {"config": {"nodes": [node.address for node in nodes]}, "policy": {"scope": ["*"]}}

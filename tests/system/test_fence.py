@@ -25,7 +25,7 @@ pytestmark = pytest.mark.long
 
 
 @pytest.mark.parametrize("mode", MODES)
-def test_a_node_that_connects_itself_stays_out_until_it_is_desired_again(mode: str) -> None:
+def test_fenced_node_cannot_reconnect_until_it_is_desired_again(mode: str) -> None:
     with beams(4, **MODES[mode]) as nodes:
         assert heal(nodes)["converged"]
         for node in nodes:

@@ -18,7 +18,7 @@ def _plan(ansible: Ansible, expression: str, nodes: list[Any]) -> Run:
     return ansible.playbook([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}])
 
 
-def test_a_result_of_nodes_info_becomes_a_plan(ansible: Ansible) -> None:
+def test_filter_builds_a_plan_from_a_nodes_info_result(ansible: Ansible) -> None:
     run = _plan(
         ansible,
         "desired | selfheal.cluster.membership_plan({'a@h': ['b@h'], 'b@h': ['a@h'], 'c@h': []},"

@@ -8,7 +8,7 @@ from __future__ import annotations
 from tests.harness.ansible.command import Ansible
 
 
-def test_forked_command_has_the_same_settings_as_a_started_one(ansible: Ansible) -> None:
+def test_forked_ansible_command_has_the_same_settings_as_a_new_process(ansible: Ansible) -> None:
     (ansible.home / "ansible.cfg").write_text("[defaults]\nforks = 7\n")
     forked = _settings(ansible)
     ansible.forks = False
@@ -19,7 +19,7 @@ def test_forked_command_has_the_same_settings_as_a_started_one(ansible: Ansible)
     ]
 
 
-def test_forked_command_fails_like_a_started_one(ansible: Ansible) -> None:
+def test_forked_ansible_command_fails_like_a_new_process(ansible: Ansible) -> None:
     forked = ansible.run("ansible-playbook", "missing.yml")
     ansible.forks = False
     assert forked == ansible.run("ansible-playbook", "missing.yml")

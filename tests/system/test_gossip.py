@@ -254,7 +254,7 @@ def test_network_error_while_listening_fails_the_discovery(port: int, monkeypatc
     assert failure(port).endswith("interface 127.0.0.1 failed: Network is down")
 
 
-def test_without_cryptography_a_secret_is_a_clear_error(
+def test_gossip_secret_without_the_cryptography_library_gives_a_clear_error(
     nodes: list[Beam], port: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name in ("cryptography", "cryptography.hazmat.primitives.ciphers", "cryptography.hazmat.primitives.padding"):

@@ -97,7 +97,7 @@ def test_warnings_and_errors_are_the_same_in_process_and_as_a_module(both: tuple
 
 
 @pytest.mark.long
-def test_invalid_arguments_are_left_to_the_ordinary_module(both: tuple[Run, Run]) -> None:
+def test_task_with_invalid_arguments_falls_back_to_normal_module_execution(both: tuple[Run, Run]) -> None:
     assert [times_packed(run) for run in both] == [len(REJECTED_BY_THE_MODULE), len(CASES)]
 
 
@@ -114,7 +114,7 @@ def test_invalid_arguments_are_left_to_the_ordinary_module(both: tuple[Run, Run]
         pytest.param({"vars": {"ansible_python_interpreter": "{{ home }}/python"}}, id="another Python"),
     ],
 )
-def test_keywords_that_affect_execution_use_the_ordinary_module(
+def test_task_keywords_that_affect_execution_force_normal_module_execution(
     ansible: Ansible, nodes: list[Beam], keywords: dict[str, Any]
 ) -> None:
     (ansible.home / "python").symlink_to(Path(sys.executable).resolve())
@@ -125,7 +125,9 @@ def test_keywords_that_affect_execution_use_the_ordinary_module(
     assert times_packed(play(ansible, task, vars={"home": str(ansible.home)})) > 0
 
 
-def test_other_keywords_keep_the_task_in_process(ansible: Ansible, nodes: list[Beam]) -> None:
+def test_task_keywords_that_do_not_affect_execution_keep_the_task_in_process(
+    ansible: Ansible, nodes: list[Beam]
+) -> None:
     task: dict[str, Any] = {INFO: topology(nodes), "failed_when": "not result.converged", "register": "result"}
     defaults = {"module_defaults": {"group/selfheal.cluster.cluster": {"topology": "other"}}}
     given: list[dict[str, Any]] = [
@@ -138,7 +140,7 @@ def test_other_keywords_keep_the_task_in_process(ansible: Ansible, nodes: list[B
     assert times_packed(play(ansible, *({**task, **keywords} for keywords in given))) == 0
 
 
-def test_relative_paths_and_vault_values_work_in_both_modes(ansible: Ansible, nodes: list[Beam]) -> None:
+def test_relative_paths_and_vault_values_work_in_process_and_as_a_module(ansible: Ansible, nodes: list[Beam]) -> None:
     place = ansible.home / "plays"
     place.mkdir()
     (place / "cookie").write_text(COOKIE)

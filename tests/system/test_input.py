@@ -108,7 +108,7 @@ def test_host_vars_of_an_ipv6_node_apply_under_either_spelling(ansible: Ansible,
     ]
 
 
-def test_other_yaml_inventory_is_left_to_its_plugin(ansible: Ansible, tmp_path: Path) -> None:
+def test_unrelated_yaml_inventory_is_left_to_another_inventory_plugin(ansible: Ansible, tmp_path: Path) -> None:
     file = tmp_path / "cluster.yml"
     file.write_text("# not for selfheal.cluster.nodes\nall: {hosts: {web1: {}}}\n")
     assert ansible.inventory(file, ANSIBLE_INVENTORY_ENABLED="selfheal.cluster.nodes,yaml")["ungrouped"]["hosts"] == [

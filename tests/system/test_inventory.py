@@ -22,7 +22,7 @@ from tests.harness.ansible.inventories import (
 )
 
 
-def test_topologies_and_their_nodes_are_hosts(ansible: Ansible, tmp_path: Path) -> None:
+def test_each_topology_and_each_node_becomes_an_inventory_host(ansible: Ansible, tmp_path: Path) -> None:
     node = {"name": "b@host", "address": "127.0.0.2:4371", "state": "not_ready", "attributes": {"zone": "x"}}
     policy = {"max_prune": "1"}
     data = ansible.inventory(
@@ -68,7 +68,7 @@ def test_yaml_file_that_names_the_plugin_is_read(ansible: Ansible, tmp_path: Pat
     assert "topologies" in ansible.inventory(write(tmp_path, {"chat": static("a@h")}, name))
 
 
-def test_discovered_values_are_never_templates(ansible: Ansible, tmp_path: Path) -> None:
+def test_discovered_values_are_never_evaluated_as_templates(ansible: Ansible, tmp_path: Path) -> None:
     topologies = f"""
 chat:
   strategy: static
@@ -204,7 +204,7 @@ def test_a_topology_in_two_files_is_an_error_that_names_both(ansible: Ansible, t
             assert problem not in run.of(other, RUNNER)["msg"]
 
 
-def test_first_matching_filter_decides(ansible: Ansible, tmp_path: Path) -> None:
+def test_first_matching_filter_decides_whether_a_node_is_included(ansible: Ansible, tmp_path: Path) -> None:
     nodes = [
         {"name": f"n{number}@h", "state": state} for number, state in enumerate(("ready", "terminating", "not_ready"))
     ]

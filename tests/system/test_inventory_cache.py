@@ -36,7 +36,7 @@ def _with_cache(ansible: Ansible, directory: Path) -> Path:
     return cache
 
 
-def test_annotations_of_pods_are_never_templates(ansible: Ansible, tmp_path: Path) -> None:
+def test_pod_annotations_are_never_evaluated_as_templates(ansible: Ansible, tmp_path: Path) -> None:
     with any_kube_api() as api:
         api.add_pod("chat-0", "10.1.0.1", labels={"app": "chat"}, annotations={"note": TEMPLATE_TEXT})
         config = {"lookup": "pods", "node_basename": "chat", "namespace": api.namespace, **api.auth}

@@ -37,7 +37,7 @@ pytestmark = pytest.mark.long
         pytest.param({"strategy": "static", "config": {"nodes": "{{ nowhere }}"}}, "nowhere", id="undefined"),
     ],
 )
-def test_an_invalid_topology_keeps_its_host_and_hides_no_other(
+def test_invalid_topology_stays_in_the_inventory_and_does_not_hide_other_topologies(
     ansible: Ansible, tmp_path: Path, broken: Any, expected: str
 ) -> None:
     topologies = {"a-broken-one": broken, "chat": static("a@h"), "zebra": static("b@h")}

@@ -97,7 +97,9 @@ def test_settings_of_the_user_neither_hide_hosts_nor_leak_variables(monkeypatch:
     assert not Path("log").exists()
 
 
-def test_cache_is_bypassed_and_a_plugin_warning_is_partial(ansible: Ansible, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_inventory_cache_is_bypassed_and_a_plugin_warning_makes_the_discovery_partial(
+    ansible: Ansible, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("ANSIBLE_INVENTORY_PLUGINS", "plugins")
     source = {"plugin": "caching", "cache": True, "cache_plugin": "jsonfile", "cache_connection": "cache"}
     files = {"plugins/caching.py": CACHING_PLUGIN, "cloud.yml": json.dumps(source), "addresses": "127.0.0.2"}
@@ -150,7 +152,7 @@ def test_missing_source_fails_the_discovery(tmp_path: Path) -> None:
     assert f"{tmp_path}/absent.yml does not exist" in found.reasons[0]
 
 
-def test_unknown_group_fails_but_an_empty_group_is_complete() -> None:
+def test_unknown_group_fails_the_discovery_but_an_empty_group_does_not() -> None:
     found = discovered({"hosts.yml": f"{HOSTS}spare: {{}}\n"}, hosts=f"{GROUP}:sparse")
     assert found.status == "failed"
     assert "config.hosts: 'sparse'" in found.reasons[0]

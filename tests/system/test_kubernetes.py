@@ -36,7 +36,7 @@ def states(discovery: Discovery) -> dict[str, str]:
     return {node.name: node.state for node in discovery.nodes}
 
 
-def test_slices_give_the_pods_of_a_service_in_all_their_states(api: KubeApi) -> None:
+def test_endpoint_slices_list_ready_not_ready_and_terminating_pods(api: KubeApi) -> None:
     api.add_slice(
         "chat-1",
         [
@@ -58,7 +58,7 @@ def test_slices_give_the_pods_of_a_service_in_all_their_states(api: KubeApi) -> 
     }
 
 
-def test_a_dual_stack_service_gives_one_node_a_pod(api: KubeApi) -> None:
+def test_dual_stack_service_gives_one_node_per_pod(api: KubeApi) -> None:
     api.add_slice("a-v6", [api.endpoint("fd00:10::1", "chat-0")], service="chat", family="IPv6")
     api.add_slice("b-v4", [api.endpoint("10.1.0.1", "chat-0")], service="chat")
     found = run_discovery(api, service_name="chat", page_size=1)
@@ -72,7 +72,7 @@ def test_ipv6_only_service_is_discovered(api: KubeApi) -> None:
 
 
 @pytest.mark.parametrize("lookup", ["endpoint_slices", "endpoints", "pods"])
-def test_each_mode_builds_its_node_names(api: KubeApi, lookup: str) -> None:
+def test_node_names_follow_the_configured_naming_mode(api: KubeApi, lookup: str) -> None:
     api.add_pod("chat-0", "10.1.0.1", hostname="chat-0", labels={"app": "chat"})
     api.add_slice("chat-1", [api.endpoint("10.1.0.1", "chat-0", hostname="chat-0")], service="chat")
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0", hostname="chat-0")])
@@ -95,7 +95,7 @@ def test_endpoints_distinguish_ready_from_not_ready(api: KubeApi) -> None:
     assert states(found) == {"chat@10.1.0.1": "ready", "chat@10.1.0.2": "not_ready"}
 
 
-def test_truncated_endpoints_are_partial(api: KubeApi) -> None:
+def test_truncated_endpoints_make_the_discovery_partial(api: KubeApi) -> None:
     api.add_endpoints("chat", [api.address("10.1.0.1", "chat-0")], over_capacity=True)
     found = run_discovery(api, lookup="endpoints", service_name="chat")
     assert (found.status, found.names) == ("partial", {"chat@10.1.0.1"})
@@ -119,7 +119,7 @@ def test_pod_status_determines_the_node_state(api: KubeApi) -> None:
     }
 
 
-def test_a_dual_stack_pod_is_known_by_its_primary_address(api: KubeApi) -> None:
+def test_dual_stack_pod_is_named_after_its_primary_address(api: KubeApi) -> None:
     api.add_pod("chat-0", "10.1.0.1", ips=["10.1.0.1", "fd00:10::1"])
     assert run_discovery(api, lookup="pods").names == {"chat@10.1.0.1"}
 
@@ -157,13 +157,13 @@ def test_label_and_field_selectors_filter_pods(api: KubeApi) -> None:
 
 
 @pytest.mark.parametrize(("option", "value"), [("selector", "app=chat=web"), ("field_selector", "spec.colour=red")])
-def test_a_bad_selector_is_named(api: KubeApi, option: str, value: str) -> None:
+def test_invalid_selector_is_rejected_with_its_option_and_value(api: KubeApi, option: str, value: str) -> None:
     with pytest.raises(OptionError) as raised:
         run_discovery(api, lookup="pods", **{option: value})
     assert f"config.{option}: {value!r} is refused" in str(raised.value)
 
 
-def test_a_list_is_read_to_its_last_page(api: KubeApi) -> None:
+def test_paginated_list_is_read_to_its_last_page(api: KubeApi) -> None:
     for number in range(1, 8):
         api.add_pod(f"chat-{number}", f"10.1.0.{number}")
     found = run_discovery(api, lookup="pods", page_size=3)

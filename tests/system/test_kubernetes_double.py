@@ -53,7 +53,7 @@ def version(api: KubeDouble, client: ApiClient) -> str:
     return str(metadata.resource_version)
 
 
-def test_events_after_a_version_arrive_in_order(api: KubeDouble, client: ApiClient) -> None:
+def test_watch_delivers_events_after_a_resource_version_in_order(api: KubeDouble, client: ApiClient) -> None:
     api.add_pod("a", "10.1.0.1")
     since = version(api, client)
     api.add_pod("b", "10.1.0.2")
@@ -71,7 +71,9 @@ def test_watch_without_a_version_starts_with_existing_objects(api: KubeDouble, c
     assert pods(api, client, "0") == [("ADDED", "a"), ("ADDED", "b")]
 
 
-def test_leaving_or_entering_a_selector_is_a_delete_or_an_add(api: KubeDouble, client: ApiClient) -> None:
+def test_watch_reports_a_pod_as_added_or_deleted_when_it_starts_or_stops_matching_the_selector(
+    api: KubeDouble, client: ApiClient
+) -> None:
     api.add_pod("a", "10.1.0.1", labels={"app": "chat"})
     api.add_pod("b", "10.1.0.2", labels={"app": "other"})
     since = version(api, client)
@@ -94,7 +96,7 @@ def test_endpoint_slice_changes_are_delivered(api: KubeDouble, client: ApiClient
     assert (event["type"], len(event["object"].endpoints)) == ("MODIFIED", 2)
 
 
-def test_compacted_version_gets_410(api: KubeDouble, client: ApiClient) -> None:
+def test_watch_from_a_compacted_resource_version_gets_410(api: KubeDouble, client: ApiClient) -> None:
     api.add_pod("a", "10.1.0.1")
     since = version(api, client)
     api.compact()

@@ -74,7 +74,7 @@ def test_http_error_fails_the_discovery_with_advice(api: KubeDouble, code: int, 
     assert re.search(advice.replace("(", r"\("), reason)
 
 
-def test_retry_after_beyond_the_timeout_is_not_retried(api: KubeDouble) -> None:
+def test_request_is_not_retried_if_retry_after_exceeds_the_timeout(api: KubeDouble) -> None:
     api.fail(429, headers={"Retry-After": "30"})
     with within(0, work=2):
         reason = failure(api)
@@ -137,14 +137,14 @@ def test_html_403_from_a_proxy_is_reported_as_not_kubernetes(api: KubeDouble) ->
     assert "answered 403: (not a Kubernetes API response: 'text/html" in failure(api)
 
 
-def test_valid_empty_list_is_complete(api: KubeDouble) -> None:
+def test_valid_empty_list_gives_a_complete_discovery(api: KubeDouble) -> None:
     api.answer(b'{"kind": "PodList", "metadata": {}, "items": []}')
     found = run_discovery(api)
     assert (found.status, found.nodes) == ("complete", ())
 
 
 @pytest.mark.parametrize("fault", ["hang", "drip"])
-def test_hanging_or_slow_server_costs_one_timeout(api: KubeDouble, fault: str) -> None:
+def test_hanging_or_slow_server_delays_the_discovery_by_only_one_timeout(api: KubeDouble, fault: str) -> None:
     getattr(api, fault)()
     with within(2):
         reason = failure(api, timeout=2)
@@ -212,7 +212,7 @@ def test_one_failed_namespace_makes_the_discovery_partial(api: KubeDouble) -> No
     assert "in namespace 'a'" in found.reasons[0]
 
 
-def test_all_namespaces_failing_is_a_failure(api: KubeDouble) -> None:
+def test_discovery_fails_if_all_namespaces_fail(api: KubeDouble) -> None:
     api.fail(403)
     found = run_discovery(api, namespaces=["a", "b"])
     assert found.status == "failed"
@@ -237,7 +237,7 @@ def test_list_requests_bypass_the_cache_of_the_api_server(api: KubeDouble) -> No
     assert {request.query["limit"] for request in api.requests} == {"2"}
 
 
-def test_one_malformed_object_hides_no_other(api: KubeDouble) -> None:
+def test_malformed_object_does_not_hide_the_other_objects(api: KubeDouble) -> None:
     items: list[Any] = [
         {"metadata": {"name": "a", "namespace": "prod"}, "status": {"podIP": "10.1.0.1"}},
         {"metadata": {"name": "b", "namespace": "prod"}, "status": "Running"},

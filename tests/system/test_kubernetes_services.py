@@ -94,7 +94,7 @@ class TestNothingIsSelected:
             api.heal()
             api.restrict(None)
 
-    def test_suggestion_reads_only_the_first_pages(self, api: KubeDouble) -> None:
+    def test_service_suggestion_reads_only_the_first_page_of_each_list(self, api: KubeDouble) -> None:
         for n in range(5):
             api.add_service(f"chat-{n}", selector=LABELS)
             api.add_pod(f"chat-{n}", f"10.1.0.{n}", labels=LABELS)
@@ -103,7 +103,7 @@ class TestNothingIsSelected:
         assert len(api.requests) == 3
 
     @pytest.mark.parametrize("lookup", LOOKUPS)
-    def test_a_service_that_has_no_endpoints_is_empty(self, api: KubeDouble, lookup: str) -> None:
+    def test_service_without_endpoints_gives_a_complete_empty_discovery(self, api: KubeDouble, lookup: str) -> None:
         api.add_slice("chat-1", [], service="chat", labels=LABELS)
         api.add_endpoints("chat", labels=LABELS)
         found = run_discovery(api, lookup=lookup, selector="app=chat")
@@ -160,7 +160,7 @@ class TestRunningPodCrossCheck:
             lambda api: api.write("PATCH", "pods", None, "chat-2", {"metadata": {"labels": {"app": "none"}}}),
         ],
     )
-    def test_pod_that_is_not_running_ready_and_selected_is_not_reported(
+    def test_cross_check_ignores_pods_that_are_not_running_not_ready_or_not_selected(
         self, two_of_three: KubeDouble, change: Any
     ) -> None:
         change(two_of_three)
@@ -224,7 +224,7 @@ class TestRunningPodCrossCheck:
         api.set_slice("chat-1", [api.endpoint(ip, "chat-0")])
         assert run_discovery(api, 1).still_running == frozenset()
 
-    def test_dual_stack_pod_is_reported_by_the_address_that_slices_lost(self, api: KubeDouble) -> None:
+    def test_cross_check_reports_a_dual_stack_pod_by_the_address_missing_from_the_slices(self, api: KubeDouble) -> None:
         api.add_service("chat", selector=LABELS, families=["IPv4", "IPv6"])
         api.add_pod("chat-0", "10.1.0.1", ips=["10.1.0.1", "fd00:10::1"], labels=LABELS)
         api.add_slice("chat-4", [api.endpoint("10.1.0.1", "chat-0")], service="chat", family="IPv4")
@@ -235,7 +235,7 @@ class TestRunningPodCrossCheck:
         found = run_discovery(api, 1)
         assert (found.names, found.still_running) == ({"chat@fd00:10::1"}, {"chat@10.1.0.1"})
 
-    def test_lookup_pods_needs_no_cross_check(self, two_of_three: KubeDouble) -> None:
+    def test_cross_check_is_skipped_when_pods_are_listed_directly(self, two_of_three: KubeDouble) -> None:
         found = run_discovery(two_of_three, 1, lookup="pods")
         assert (len(found.nodes), found.still_running) == (3, frozenset())
         assert {request.path.rsplit("/", 1)[-1] for request in two_of_three.requests} == {"pods"}

@@ -78,7 +78,7 @@ class TestChanges:
             record.await_change()
             assert record.changes == 2
 
-    def test_leaving_the_selector_is_a_change(self, api: KubeDouble) -> None:
+    def test_pod_that_stops_matching_the_selector_is_reported_as_a_change(self, api: KubeDouble) -> None:
         with opened(api, selector="app=chat", field_selector="status.phase=Running") as record:
             api.write("PATCH", "pods", None, "a", {"metadata": {"labels": {"app": "other"}}})
             record.await_change()

@@ -131,7 +131,7 @@ def test_dead_etcd_member_is_removed_only_after_a_complete_discovery(tmp_path: P
 
 
 @pytest.mark.long
-def test_basename_pattern_follows_a_deploy() -> None:
+def test_basename_pattern_finds_the_new_node_names_after_a_deploy() -> None:
     (address,) = loopback_addresses(1)
     with epmd(address) as port:
 

@@ -114,7 +114,7 @@ def test_loop_follows_source_changes_and_failures_over_the_same_connections(
     assert COOKIE not in output
 
 
-def test_frozen_member_gives_lost_and_back_events(ansible: Ansible, tmp_path: Path, events: Events) -> None:
+def test_frozen_member_is_reported_as_lost_and_then_as_back(ansible: Ansible, tmp_path: Path, events: Events) -> None:
     with beams(3) as nodes:
         join(nodes)
         other = nodes[2]

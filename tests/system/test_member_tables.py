@@ -91,7 +91,7 @@ def test_mesh_of_plain_and_rabbitmq_nodes_is_not_changed(unclustered: list[Rabbi
         plain.eval("[erlang:disconnect_node(Node) || Node <- nodes()]")
 
 
-def test_mesh_only_ignores_the_member_table(unclustered: list[Rabbit]) -> None:
+def test_mesh_only_option_ignores_the_member_table(unclustered: list[Rabbit]) -> None:
     one, other = unclustered
     result = heal(unclustered, **MESH_ONLY)
     assert (result["changed"], result["converged"], result["reasons"]) == (True, True, [])

@@ -111,7 +111,7 @@ def test_wrong_cookie_is_reported_without_being_shown(ansible: Ansible) -> None:
         pytest.param({"max_rounds": 0}, "max_rounds: 0 is less than 1", id="max_rounds"),
     ],
 )
-def test_bad_input_is_a_clear_error(ansible: Ansible, options: dict[str, Any], expected: str) -> None:
+def test_invalid_module_input_gives_a_clear_error(ansible: Ansible, options: dict[str, Any], expected: str) -> None:
     base = {"topology": "chat", "strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
     run = ansible.task(MEMBERSHIP, **{**base, **options})
     assert run.code != 0

@@ -47,7 +47,7 @@ def test_failed_discovery_fails_the_task(ansible: Ansible) -> None:
     assert result["reasons"]
 
 
-def test_a_partial_discovery_is_a_result_and_a_warning(ansible: Ansible) -> None:
+def test_partial_discovery_returns_its_nodes_with_a_warning(ansible: Ansible) -> None:
     fault = by_type(A=records({"A": ["127.0.8.1"]}), AAAA=rcode("SERVFAIL"))
     with faulty_nameserver(fault) as server:
         config = {**server.config, "query": "app.example.test", "node_basename": "app", "timeout": 2}

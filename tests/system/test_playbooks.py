@@ -128,7 +128,7 @@ def test_a_limit_outside_the_topologies_is_an_error(ansible: Ansible, tmp_path: 
     assert "no topologies inside --limit cluster_chat" in run.text
 
 
-def test_empty_source_is_reported_and_is_not_whole(ansible: Ansible, tmp_path: Path) -> None:
+def test_empty_source_is_reported_and_the_cluster_is_not_whole(ansible: Ansible, tmp_path: Path) -> None:
     empty = {"strategy": "static", "config": {"nodes": []}, "driver_config": {"cookie": COOKIE}}
     allowed_empty = {**empty, "policy": {"allow_empty": True}}
     file = _inventory(tmp_path, {"chat": empty, "web": allowed_empty})

@@ -84,7 +84,7 @@ def test_etcd_members_on_one_host_are_added_promoted_and_pruned() -> None:
 
 
 @pytest.mark.parametrize("port", [2379, 2479])
-def test_etcd_is_reached_whichever_port_a_record_has(port: int) -> None:
+def test_etcd_is_reached_whether_the_srv_record_has_the_client_port_or_another_port(port: int) -> None:
     with etcds(1, ports=[port]) as members:
         (member,) = members
         other = free_port(member.address)
@@ -132,7 +132,7 @@ def _verdict_by_srv(node: Beam, port: int | None, epmd_port: int) -> str:
         return str(run_once(wanted, inspects=True)["verdict"])
 
 
-def test_erlang_uses_the_port_of_a_record_only_without_epmd() -> None:
+def test_erlang_driver_uses_the_srv_port_only_if_epmd_is_unavailable() -> None:
     with epmd() as epmd_port, beam(f"{BASENAME}@127.0.0.1", "127.0.0.1", port=None, epmd_port=epmd_port) as node:
         assert _verdict_by_srv(node, free_port(node.address), epmd_port) == "whole"
     with beams(1) as (node,):
@@ -154,7 +154,7 @@ def test_password_in_a_url_is_in_no_output(ansible: Ansible, nodes: list[str] | 
 
 
 @pytest.mark.long
-def test_task_files_get_a_name_with_its_port(ansible: Ansible, tmp_path: Path) -> None:
+def test_task_files_receive_node_names_including_the_port(ansible: Ansible, tmp_path: Path) -> None:
     names = ["sys@127.0.0.1:2551", "sys@127.0.0.1:2552"]
     views = {names[0]: [names[1]], names[1]: [names[0]]}
     (tmp_path / "list.yml").write_text(yaml.safe_dump([{"ansible.builtin.set_fact": {"converge_views": views}}]))

@@ -38,7 +38,7 @@ def foreign_private_names(file: Path) -> set[str]:
     return {name for name in used - defined if re.match("_[a-z]", name)}
 
 
-def test_private_names_are_in_one_file() -> None:
+def test_private_ansible_api_is_used_in_only_one_file() -> None:
     found = {}
     for file in (*(ROOT / "plugins").rglob("*.py"), *(ROOT / "extensions").rglob("*.py")):
         touches_ansible = re.search(r"^\s*(from|import) ansible\b", file.read_text(), re.MULTILINE)
@@ -63,7 +63,7 @@ def renamed_core(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.mark.long
-def test_each_private_name_has_a_fallback(ansible: Ansible, tmp_path: Path, renamed_core: Path) -> None:
+def test_each_private_ansible_api_has_a_fallback(ansible: Ansible, tmp_path: Path, renamed_core: Path) -> None:
     ansible.forks = False
     settings = {"PYTHONPATH": str(renamed_core), "ANSIBLE_STDOUT_CALLBACK": "selfheal.cluster.summary"}
     assert str(renamed_core) in ansible.run("ansible", "--version", **settings).stdout

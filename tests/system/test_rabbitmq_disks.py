@@ -51,7 +51,7 @@ def emptied(node: Rabbit, stack: ExitStack) -> Rabbit:
     return again
 
 
-def test_emptied_node_rejoins_with_its_replicas_although_the_metadata_changes(
+def test_wiped_node_rejoins_with_its_replicas_although_the_metadata_changes(
     rabbits: Rabbits, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with rabbits(3) as nodes, ExitStack() as stack:
@@ -97,7 +97,7 @@ def test_next_run_continues_after_a_kill_during_replica_removal(rabbits: Rabbits
         assert all(node.runs_replica("orders") for node in members)
 
 
-def test_two_emptied_nodes_rejoin_once_the_loss_of_their_queue_is_accepted(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_two_wiped_nodes_rejoin_once_the_loss_of_their_queue_is_accepted(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(5) as nodes, ExitStack() as stack:
         cluster_with_orders(nodes, tmp_path)
         lost = sorted(nodes[0].replicas("orders"))[1:]

@@ -84,7 +84,7 @@ def test_next_run_continues_after_a_kill_during_a_join_or_a_removal(rabbits: Rab
 
 
 @pytest.mark.long
-def test_emptied_member_gets_its_replicas_back_although_runs_are_killed(rabbits: Rabbits, tmp_path: Path) -> None:
+def test_wiped_member_gets_its_replicas_back_although_runs_are_killed(rabbits: Rabbits, tmp_path: Path) -> None:
     with rabbits(3) as nodes, ExitStack() as stack:
         cluster(nodes)
         *staying, lost = nodes

@@ -97,7 +97,7 @@ def ran(passed: str = "", failed: str = "") -> Outcomes:
         (ran("a", "b c"), [ran("c", "b")], Verdict(BROKEN, "passes with the baseline version: c", 1)),
     ],
 )
-def test_baseline_run_separates_a_broken_release_from_a_broken_test(
+def test_baseline_run_distinguishes_a_broken_release_from_a_broken_test(
     tried: Outcomes, baseline: list[Outcomes], expected: Verdict
 ) -> None:
     assert judge(tried, fake_runner(*baseline)) == expected
@@ -144,7 +144,7 @@ def test_test_names_in_a_report_become_pytest_node_ids() -> None:
     assert read(f"<x>{case}</x>").passed == {"tests/system/test_a.py::TestB::test_c[d]"}
 
 
-def test_software_is_judged_by_its_own_tests() -> None:
+def test_results_are_filtered_by_the_tests_selected_for_each_product() -> None:
     both = ran("a.py::x[1] a.py::y b.py::x", "a.py::x[2] b.py::y")
     assert both.of(["a.py::x"]) == ran("a.py::x[1]", "a.py::x[2]")
     assert both.of(["b.py", "c.py"]) == ran("b.py::x", "b.py::y")
@@ -328,7 +328,7 @@ def test_exit_code_depends_on_the_verdict_and_on_ci(
     assert format_verdict(verdict) in page_file.read_text()
 
 
-def test_page_shows_passed_only_for_what_ran_with_its_date_and_commit() -> None:
+def test_release_page_shows_passed_only_for_suites_that_ran_with_their_date_and_commit() -> None:
     rows = (
         Row("Serf", "0.10.1", Verdict(PASSED, passed=3)),
         Row("etcd", "3.5", Verdict(NOT_TRIED, "the * mirror is off")),

@@ -61,7 +61,9 @@ def result(run: Run, topology: str = "web") -> dict[str, Any]:
 
 
 @pytest.mark.long
-def test_the_documented_tasks_heal_and_then_change_nothing(ansible: Ansible, tmp_path: Path) -> None:
+def test_documented_task_files_heal_the_cluster_and_a_second_run_changes_nothing(
+    ansible: Ansible, tmp_path: Path
+) -> None:
     with agents(3) as nodes:
         file = write(tmp_path, nodes)
         checked = ansible.playbook(STATUS, CONVERGE, "-v", "-i", str(file), "--check", "--diff").ok()

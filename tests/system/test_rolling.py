@@ -114,7 +114,7 @@ def test_play_of_the_guide_waits_for_a_lagging_member_and_then_restarts_all(etcd
 
 
 @pytest.mark.long
-def test_dead_member_comes_first_and_blocks_the_others_until_it_is_back(etcd: Etcd) -> None:
+def test_dead_member_is_restarted_first_and_blocks_the_others_until_it_is_back(etcd: Etcd) -> None:
     etcd.members[2].kill()
     predicted = outcomes(etcd.rolling("--check").ok().stdout)
     assert list(predicted.items()) == [
@@ -129,7 +129,7 @@ def test_dead_member_comes_first_and_blocks_the_others_until_it_is_back(etcd: Et
 
 
 @pytest.mark.long
-def test_member_that_does_not_return_stops_the_run_and_can_be_given_up(etcd: Etcd) -> None:
+def test_member_that_does_not_return_stops_the_rolling_restart_and_stays_in_maintenance(etcd: Etcd) -> None:
     etcd.after_kill["kv2"] = lambda: None
     run = etcd.rolling("-e", "rolling_wait_timeout=2")
     assert (run.code, outcomes(run.stdout)) == (2, {"kv2": "not back", "kv3": "not started", "kv1": "not started"})
@@ -168,7 +168,7 @@ def test_two_plays_at_once_stop_one_member_at_a_time(etcd: Etcd) -> None:
 
 
 @pytest.mark.long
-def test_mistakes_get_one_error_and_touch_no_member(etcd: Etcd) -> None:
+def test_invalid_rolling_option_gives_one_error_and_restarts_no_member(etcd: Etcd) -> None:
     for variable, expected in {
         "rolling_tasks=restrat.yml": "rolling_tasks: there is no file",
         "rolling_tasks=upgrade.yml": "not a playbook",
@@ -189,7 +189,7 @@ def test_mistakes_get_one_error_and_touch_no_member(etcd: Etcd) -> None:
 
 
 @pytest.mark.long
-def test_module_runs_on_the_controller_for_a_remote_host_and_as_a_packed_module(etcd: Etcd) -> None:
+def test_maintenance_module_runs_on_the_controller_even_for_a_remote_host(etcd: Etcd) -> None:
     options = yaml.safe_load((etcd.ansible.home / "app.cluster.yml").read_text())["topologies"]["kv"]
     # Any use of the host's connection would fail.
     remote = {"ansible_connection": "ssh", "ansible_ssh_executable": "/bin/false", "ansible_become": True}

@@ -189,7 +189,7 @@ def test_killing_the_runner_keeps_the_finished_results(ansible: Ansible, tmp_pat
         assert ">hanging<" in page.read_text()
 
 
-def test_a_fleet_with_more_members_than_open_files_is_whole(ansible: Ansible, tmp_path: Path) -> None:
+def test_fleet_converges_with_more_members_than_the_open_file_limit(ansible: Ansible, tmp_path: Path) -> None:
     ansible.prefix = ("prlimit", "--nofile=128")
     with simulated() as port:
         fleet = {

@@ -205,7 +205,7 @@ def test_missing_awx_collection_error_has_the_install_command(schedule: Schedule
 
 
 @pytest.mark.long
-def test_platform_gateway_with_a_collection_that_takes_aap_token(
+def test_schedule_is_created_through_the_aap_gateway_with_the_aap_token_parameter(
     schedule: Scheduler, controller: Awx, tmp_path: Path
 ) -> None:
     """No published collection has this parameter, so the test renames it in a copy of awx.awx."""

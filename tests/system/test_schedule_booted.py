@@ -113,7 +113,7 @@ def assert_secret_is_private(host: Booted, cookie: str = COOKIE) -> None:
     assert cookie not in host.ok("systemctl", "show", UNIT) + host.ok("systemctl", "cat", UNIT)
 
 
-def test_a_timer_heals_every_few_seconds(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
+def test_systemd_timer_heals_the_cluster_every_few_seconds(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
     schedule.inventory(chat=topology_of_nodes(nodes))
     assert changed(schedule.apply("--check", "--diff", schedule_interval=0.5)) > 0
     assert_removed(host)
@@ -178,7 +178,9 @@ def test_a_run_that_fails_or_hangs_is_followed_by_another(schedule: Role, host: 
     wait(host, lambda: unit_properties(host)["Result"] == "success", "a run that succeeds")
 
 
-def test_a_loop_heals_at_once_until_it_is_stopped(schedule: Role, host: Booted, nodes: list[Beam]) -> None:
+def test_loop_service_keeps_healing_the_cluster_until_it_is_stopped(
+    schedule: Role, host: Booted, nodes: list[Beam]
+) -> None:
     schedule.inventory(chat=topology_of_nodes(nodes))
     loop = {"schedule_loop": True, "schedule_interval": 0.5}
     assert changed(schedule.apply(**loop)) > 0
@@ -208,7 +210,9 @@ def test_a_loop_heals_at_once_until_it_is_stopped(schedule: Role, host: Booted, 
     assert changed(schedule.apply(schedule_state="absent")) == 0
 
 
-def test_a_loop_that_watches_follows_the_source_and_a_new_secret(schedule: Role, host: Booted, tmp_path: Path) -> None:
+def test_watching_loop_service_picks_up_source_changes_and_a_new_secret(
+    schedule: Role, host: Booted, tmp_path: Path
+) -> None:
     loop = {"schedule_loop": True, "schedule_watch": True, "schedule_interval": LONG}
     with kube_api() as api, beams(4) as nodes:
         first = [api.endpoint(node.address, f"chat-{number}") for number, node in enumerate(nodes)]

@@ -111,7 +111,7 @@ def test_user_change_and_removal_wait_for_the_current_run(schedule: Scheduler) -
 
 
 @pytest.mark.extended
-def test_a_schedule_moves_from_one_backend_to_the_other(schedule: Scheduler) -> None:
+def test_schedule_can_switch_between_cron_and_systemd(schedule: Scheduler) -> None:
     host, before = schedule.host, schedule.host.written()
     schedule.apply(schedule_cron_log=None).ok()
     by_cron = host.written()

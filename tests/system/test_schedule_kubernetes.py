@@ -216,7 +216,7 @@ MORE = {
 
 
 @pytest.mark.long
-def test_the_manifests_fit_the_schema_and_the_restricted_standard(schedule: Schedule) -> None:
+def test_manifests_match_the_kubernetes_schema_and_the_restricted_pod_security_standard(schedule: Schedule) -> None:
     cases: dict[str, dict[str, Any]] = {
         "job": {},
         "loop": {"loop": True, "watch": True, "interval": 7.5},
@@ -362,7 +362,9 @@ def reported(schedule: str, problem: str, host: str, run: Run) -> bool:
 
 @pytest.mark.long
 @pytest.mark.parametrize(("namespace", "name"), [("2024", "on"), (2024, "1e3")])
-def test_names_stay_text_and_durations_become_seconds(schedule: Schedule, namespace: str | int, name: str) -> None:
+def test_manifests_keep_numeric_looking_names_as_strings_and_convert_durations_to_seconds(
+    schedule: Schedule, namespace: str | int, name: str
+) -> None:
     schedule.topologies({"chat": {**CHAT, "config": {"namespaces": "no, 007", "node_basename": "chat"}}})
     manifests = schedule.rendered(kubernetes_namespace=namespace, name=name, interval="5m", deadline="1 hour")
     assert {namespace for _kind, namespace in manifests} == {"2024", "no", "007"}

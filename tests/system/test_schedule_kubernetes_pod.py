@@ -109,7 +109,7 @@ def test_deployment_pod_keeps_healing_until_it_is_stopped(ansible: Ansible, tmp_
 
 
 @pytest.mark.long
-def test_a_job_heals_through_port_forwards(ansible: Ansible, tmp_path: Path) -> None:
+def test_kubernetes_job_heals_the_cluster_through_port_forwarding(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes, pods(nodes) as api:
         for index, node in enumerate(nodes):
             api.forward(f"app-{index}", on_loopback(node.address))

@@ -13,7 +13,7 @@ from tests.harness.ansible.command import Ansible
 from tests.harness.erlang.beam import COOKIE, beams, join
 
 
-def test_runs_share_a_limit_and_a_pause(ansible: Ansible, tmp_path: Path) -> None:
+def test_max_prune_and_pause_apply_across_playbook_runs(ansible: Ansible, tmp_path: Path) -> None:
     file = tmp_path / "app.cluster.yml"
 
     def write_inventory(count: int) -> None:

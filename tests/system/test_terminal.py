@@ -43,7 +43,7 @@ def _topology(nodes: list[Beam], *others: str) -> dict[str, Any]:
 
 @pytest.mark.parametrize("options", [{}, {"on_join": "hook.yml", "on_verdict": "hook.yml"}], ids=["", "task files"])
 @pytest.mark.parametrize("playbook", [CONVERGE, STATUS])
-def test_a_healthy_topology_takes_twenty_lines_and_each_further_one_three(
+def test_output_has_twenty_lines_for_one_healthy_topology_and_three_per_extra_topology(
     ansible: Ansible, tmp_path: Path, playbook: str, options: dict[str, str]
 ) -> None:
     (tmp_path / "hook.yml").write_text("- ansible.builtin.debug: {msg: hook}\n")
@@ -102,7 +102,7 @@ def test_summary_callback_shows_failures_of_other_tasks(ansible: Ansible) -> Non
     ("callback", "columns"),
     [("default", 80), ("default", 200), ("minimal", 80), ("oneline", 200), ("stats_json", 80)],
 )
-def test_in_a_terminal_the_table_has_colours_and_fits(
+def test_status_table_is_coloured_and_fits_the_terminal_width(
     ansible: Ansible, tmp_path: Path, callback: str, columns: int
 ) -> None:
     silent = {
@@ -149,7 +149,7 @@ def test_table_names_changed_nodes_and_reports_a_failure_once(ansible: Ansible, 
 
 
 @pytest.mark.parametrize("way", ["runner", "task", "module"])
-def test_each_fact_is_reported_once(ansible: Ansible, tmp_path: Path, way: str) -> None:
+def test_each_problem_is_printed_only_once(ansible: Ansible, tmp_path: Path, way: str) -> None:
     python = tmp_path / "python"  # another interpreter makes Ansible run the ordinary module
     python.write_text(f'#!/bin/sh\nexec {sys.executable} "$@"\n')
     python.chmod(0o755)

@@ -182,7 +182,9 @@ def test_missing_api_server_address_is_reported(tmp_path: Path) -> None:
     assert mentions(option_error(), "config.kubeconfig: ", "address", "is unknown")
 
 
-def test_the_process_wide_default_of_the_client_is_neither_used_nor_changed(api: KubeDouble, tmp_path: Path) -> None:
+def test_global_default_configuration_of_the_kubernetes_client_is_neither_used_nor_changed(
+    api: KubeDouble, tmp_path: Path
+) -> None:
     from kubernetes.client import Configuration
 
     theirs = Configuration(host="https://127.0.0.1:1")

@@ -172,7 +172,7 @@ class TestCredentialPlugin:
         return CredentialPlugin(api, tmp_path)
 
     @pytest.mark.parametrize("expires", [NEVER, "2999-01-01T00:00:00.123456789-08:00"])
-    def test_plugin_runs_once_per_user(self, plugin: CredentialPlugin, expires: str) -> None:
+    def test_credential_plugin_runs_once_per_kubeconfig_user(self, plugin: CredentialPlugin, expires: str) -> None:
         plugin.answers(expires)
         files = [plugin.kubeconfig("one"), plugin.kubeconfig("other")] * 8
         with ThreadPoolExecutor(8) as pool:

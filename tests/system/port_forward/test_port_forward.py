@@ -47,7 +47,7 @@ def open_files() -> int:
     return len(os.listdir("/proc/self/fd"))
 
 
-def test_double_is_compatible_with_the_port_forward_of_the_kubernetes_client(
+def test_fake_api_server_supports_port_forward_from_the_official_kubernetes_client(
     api: KubeDouble, echo: tuple[str, int]
 ) -> None:
     configuration = kubernetes.client.Configuration(host=api.url)

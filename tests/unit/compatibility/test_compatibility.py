@@ -45,7 +45,7 @@ def test_state_file_of_version_1_is_read_without_loss(name):
     assert {key: again[key] for key in written} == written
 
 
-def test_topologies_find_their_state_of_version_1(tmp_path, monkeypatch):
+def test_topologies_load_their_state_from_a_version_1_directory(tmp_path, monkeypatch):
     monkeypatch.setattr("time.time", lambda: NOW.wall)
     shutil.copytree(STATE, tmp_path / "state")
     chat, kv = (

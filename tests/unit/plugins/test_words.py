@@ -36,7 +36,7 @@ def codes_under(heading: str) -> set[str]:
         (["Refused", "Kept, planned or done"], set(Reason)),
     ],
 )
-def test_page_explains_exactly_the_existing_codes(headings: list[str], codes: set[str]) -> None:
+def test_guide_explains_exactly_the_existing_codes(headings: list[str], codes: set[str]) -> None:
     assert set().union(*map(codes_under, headings)) == codes
 
 

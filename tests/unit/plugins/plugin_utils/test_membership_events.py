@@ -112,7 +112,7 @@ def test_recovery_is_reported_even_without_changes() -> None:
     assert not {"joined", "left", "updated"} & set(event)
 
 
-def test_started_is_delayed_until_the_source_is_readable() -> None:
+def test_started_event_is_delayed_until_the_source_is_readable() -> None:
     diff = MembershipDiff("chat", True)
     failed = diff.update(Discovery.failed(["no answer"]))
     started = diff.update(_complete("a@h1"))
@@ -121,7 +121,7 @@ def test_started_is_delayed_until_the_source_is_readable() -> None:
     assert (failed["event"], started["event"], started["desired"]) == ("discovery_failed", "started", ["a@h1"])
 
 
-def test_partial_discovery_reports_joins_but_no_leaves() -> None:
+def test_partial_discovery_reports_joined_nodes_but_no_left_nodes() -> None:
     diff = _diff_after("a@h1", "b@h2")
     event = diff.update(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"]))
     assert event is not None
@@ -131,7 +131,7 @@ def test_partial_discovery_reports_joins_but_no_leaves() -> None:
     assert diff.update(Discovery.partial(_nodes("b@h2", "c@h3"), ["namespace 'x': 403"])) is None
 
 
-def test_next_complete_discovery_reports_leaves_missed_by_partial_ones() -> None:
+def test_next_complete_discovery_reports_nodes_that_left_during_partial_discoveries() -> None:
     diff = _diff_after("a@h1", "b@h2")
     diff.update(Discovery.partial(_nodes("c@h3"), ["half"]))
     event = diff.update(_complete("b@h2"))
@@ -139,7 +139,7 @@ def test_next_complete_discovery_reports_leaves_missed_by_partial_ones() -> None
     assert event["left"] == [_event_node("a@h1"), _event_node("c@h3")]
 
 
-def test_non_authoritative_source_reports_no_leaves() -> None:
+def test_non_authoritative_source_reports_no_node_as_left() -> None:
     diff = _diff_after("a@h1", "b@h2", authoritative=False)
     assert diff.update(_complete("a@h1")) is None
 
@@ -171,7 +171,7 @@ def test_suddenly_empty_source_is_reported_and_removes_no_node() -> None:
     assert (again["event"], again["empty"], again["desired"]) == ("unchanged", True, ["a@h1", "b@h2"])
 
 
-def test_leaves_are_reported_when_an_empty_source_lists_nodes_again() -> None:
+def test_left_nodes_are_reported_when_an_empty_source_lists_nodes_again() -> None:
     diff = _diff_after("a@h1", "b@h2")
     diff.update(_complete())
     event = diff.update(_complete("b@h2", "c@h3"))
@@ -180,7 +180,7 @@ def test_leaves_are_reported_when_an_empty_source_lists_nodes_again() -> None:
     assert "empty" not in event
 
 
-def test_end_of_an_empty_source_is_reported_even_without_changes() -> None:
+def test_recovery_of_an_empty_source_is_reported_even_if_the_nodes_are_unchanged() -> None:
     diff = _diff_after("a@h1")
     diff.update(_complete())
     event = diff.update(_complete("a@h1"))

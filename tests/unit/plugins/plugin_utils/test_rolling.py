@@ -29,7 +29,7 @@ def nodes(names: str) -> list[dict[str, str]]:
     return [{"name": name} for name in names]
 
 
-def test_maintenance_comes_first_then_members_that_are_down_and_the_leader_last() -> None:
+def test_restart_order_is_members_in_maintenance_then_down_members_and_the_leader_last() -> None:
     assert order_of(info("a", down="d", in_maintenance="e"), nodes("abcde"), []) == (nodes("edbca"), {})
 
 
@@ -42,7 +42,9 @@ def test_unlisted_members_other_nodes_and_skipped_members_are_left_out() -> None
     ("hosts", "expected"),
     [(["mq1", "queue.rabbit@mq1"], "mq1"), (["queue.rabbit@mq1"], "queue.rabbit@mq1"), (["mq2"], "10.0.0.1")],
 )
-def test_own_host_is_preferred_to_the_discovered_host_and_the_address(hosts: list[str], expected: str) -> None:
+def test_user_defined_inventory_host_is_preferred_to_the_discovered_host_and_the_address(
+    hosts: list[str], expected: str
+) -> None:
     assert inventory_host_of({"name": "rabbit@mq1", "address": "10.0.0.1"}, "queue", hosts) == expected
 
 

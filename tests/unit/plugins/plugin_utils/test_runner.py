@@ -83,7 +83,7 @@ def _threads_at_most(number: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(threading.Thread, "start", start_or_not)
 
 
-def test_run_without_a_thread_waits_for_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_run_waits_for_other_runs_if_no_thread_is_available(monkeypatch: pytest.MonkeyPatch) -> None:
     _threads_at_most(1, monkeypatch)
     results: dict[str, Any] = {}
     requests = {name: Request({"topology": name}, False, set()) for name in ("chat", "shop", "web")}

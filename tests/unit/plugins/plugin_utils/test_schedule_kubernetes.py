@@ -67,7 +67,7 @@ def test_rbac_rules_match_the_guide() -> None:
     ("lookup", "group", "resource"),
     [("endpoint_slices", "discovery.k8s.io", "endpointslices"), ("endpoints", "", "endpoints"), ("pods", "", "pods")],
 )
-def test_each_lookup_needs_its_own_resource(lookup: str, group: str, resource: str) -> None:
+def test_rbac_role_grants_the_resources_that_each_lookup_needs(lookup: str, group: str, resource: str) -> None:
     """Services and pods are listed too, to find members that still run although no endpoint lists them."""
     rule = {"apiGroups": [group], "resources": [resource], "verbs": ["list"]}
     found = roles(kubernetes({"lookup": lookup}))["ops"]

@@ -67,12 +67,14 @@ def test_files_beside_the_cluster_file_are_installed(
         ({"argv": ["cat", "sub/hosts.yml"]}, r"argv\[1\]"),
     ],
 )
-def test_file_that_would_be_missing_is_refused(directory: Path, config: Any, fact: str) -> None:
+def test_source_file_that_would_be_missing_in_the_scheduled_run_is_rejected(
+    directory: Path, config: Any, fact: str
+) -> None:
     with pytest.raises(AnsibleFilterError, match=rf"app\.cluster\.yml: topology 'chat': config.*{fact}"):
         schedule_sources(cluster_file(directory, config), "selfheal", ["TOKEN"])
 
 
-def test_source_with_variables_beside_it_is_refused(directory: Path) -> None:
+def test_inventory_source_with_adjacent_host_vars_is_rejected(directory: Path) -> None:
     (directory / "host_vars").mkdir()
     with pytest.raises(AnsibleFilterError, match="host_vars"):
         schedule_sources(cluster_file(directory, {"sources": ["hosts.yml"]}), "selfheal")

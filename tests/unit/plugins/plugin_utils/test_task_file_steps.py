@@ -91,7 +91,7 @@ def events(step: Mapping[str, Any]) -> list[tuple[str, str]]:
     return [(event["event"], event["node"]) for event in step["result"]["events"] if event["node"]]
 
 
-def test_a_whole_cluster_takes_two_steps() -> None:
+def test_healthy_cluster_needs_only_the_discover_and_list_steps() -> None:
     cluster = Cluster("abc")
     end = cluster.run()
     assert cluster.step_names() == ["discover", "list", "end"]
@@ -203,7 +203,7 @@ def test_without_reversible_only_the_down_member_is_pruned() -> None:
     assert events(end) == [("left", "x"), ("prune_refused", "y")]
 
 
-def test_without_facts_a_live_member_stays() -> None:
+def test_live_member_is_kept_if_the_driver_declares_no_capabilities() -> None:
     cluster = Cluster("abcx", facts={})
     end = cluster.run()
     assert cluster.step_names() == ["discover", "list", "end"]

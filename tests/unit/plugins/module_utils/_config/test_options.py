@@ -59,7 +59,7 @@ def test_conflicting_declarations_of_an_option_are_rejected(other: Option) -> No
 
 
 @pytest.mark.parametrize(("name", "options"), DECLARATIONS)
-def test_defaults_pass_their_options_checks(name: str, options: Options) -> None:
+def test_default_value_of_each_option_passes_its_validation(name: str, options: Options) -> None:
     for key, option in options.options.items():
         assert not (option.required and option.default is not None), key
         if option.default is not None:

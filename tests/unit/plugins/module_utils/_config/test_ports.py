@@ -171,7 +171,7 @@ HTTP, DIST, UDP = {"name": "http", "port": 80}, {"name": "dist", "port": 9100}, 
         ([{"port": None}], None, (None, False)),
     ],
 )
-def test_kubernetes_port_is_known_only_by_its_name(
+def test_kubernetes_port_is_treated_as_certain_only_if_selected_by_name(
     lookup: str, ports: list[Any], port_name: str | None, expected: tuple[int | None, bool]
 ) -> None:
     containers = [{"ports": [{**port, "containerPort": port["port"]}]} for port in ports]
@@ -208,7 +208,7 @@ def test_pod_in_two_services_has_the_ports_of_both(port_name: str | None, port: 
 @pytest.mark.parametrize(
     ("published", "port"), [(["0.0.0.0:8080:80/tcp", "53:53/udp"], 80), (["1:1/tcp", "2:2/tcp"], None), (None, None)]
 )
-def test_only_port_of_a_rancher_container_is_a_hint(published: Any, port: int | None) -> None:
+def test_single_published_port_of_a_rancher_container_is_used_only_as_a_hint(published: Any, port: int | None) -> None:
     node = rancher._node_from_container(
         "app", {"name": "a", "state": "running", "ips": ["10.0.0.1"], "ports": published}
     )

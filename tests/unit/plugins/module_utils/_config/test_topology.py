@@ -46,7 +46,7 @@ def test_scope_follows_discovered_nodes_with_node_basename_label() -> None:
     assert own.for_discovery(found).scope == ("api@*",)
 
 
-def test_pods_are_connected_before_they_are_ready_and_endpoints_are_not() -> None:
+def test_include_not_ready_defaults_to_true_only_for_the_pods_lookup() -> None:
     for lookup, expected in (("pods", True), ("endpoints", False), ("endpoint_slices", False)):
         topology = topology_of({"strategy": "kubernetes", "config": {"node_basename": "app", "lookup": lookup}})
         assert topology.policy.include_not_ready is expected
@@ -137,7 +137,7 @@ def test_only_erlang_drivers_require_an_at_sign_in_names() -> None:
         assert topology_of({**params, "driver": "exec"}).policy.scope == ()
 
 
-def test_a_source_needs_no_driver() -> None:
+def test_source_options_are_valid_without_a_driver() -> None:
     assert parse_source({"strategy": "static", "config": {"nodes": []}}).topology == "default"
 
 

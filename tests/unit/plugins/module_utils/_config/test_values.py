@@ -109,7 +109,7 @@ def test_list_option_accepts_a_single_string(given):
     assert found.policy.scope == found.policy.protect == ("a@h", "b@h")
 
 
-def test_config_lists_accept_loss_and_fail_on_are_split_like_other_lists():
+def test_comma_separated_strings_are_split_for_config_lists_and_accept_loss_and_fail_on():
     config = {"query": "app.test", "node_basename": "app", "types": "A, AAAA", "nameservers": "::1, 127.0.0.1"}
     found = topology(strategy="dns", config=config, driver="rabbitmq", policy={"accept_loss": "queue:a b, stream:*"})
     assert (found.source.config["types"], found.source.config["nameservers"]) == (["A", "AAAA"], ["::1", "127.0.0.1"])

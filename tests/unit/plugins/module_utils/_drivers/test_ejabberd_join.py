@@ -89,7 +89,7 @@ def leave(lists: FakeMembers, observer: str) -> str | None:
     return run_action(lambda members, *rest: Leaver(members).prune(*rest), lists, action)
 
 
-def test_a_join_is_done_once_both_list_each_other() -> None:
+def test_join_succeeds_once_both_nodes_list_each_other() -> None:
     """The join returns ok before any member lists the node, and the node is unreachable while it starts."""
     starting = {ONE: View(ONE, frozenset([TWO]))}
     assert join(FakeMembers(alone(ONE, TWO), OK, starting, starting, alone(ONE, TWO), table(ONE, TWO))) is None

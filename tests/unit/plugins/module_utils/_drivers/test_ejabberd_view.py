@@ -30,7 +30,7 @@ def test_known_member_that_is_not_running_is_down() -> None:
     assert parse_view("x@1", ([ME], [ME, OTHER], [], STARTED, [])) == View("x@1", frozenset(["x@2"]))
 
 
-def test_table_is_rare_if_it_is_partly_replicated_or_only_on_down_nodes() -> None:
+def test_mnesia_table_is_flagged_if_it_is_partly_replicated_or_only_on_down_nodes() -> None:
     tables = [(Atom("own"), [DEAD]), (Atom("of two"), [OTHER, DEAD])]
     view = parse_view("x@1", ([ME, OTHER, DEAD], [ME, OTHER], [], STARTED, tables))
     assert view.partly_replicated == {("x@3", "table:own")}

@@ -57,7 +57,7 @@ RESOLVED = {f"host{n}.test": {f"10.0.0.{n}"} for n in (1, 2)}
         ("kv{}", "http://10.0.0.{}:2380,http://10.0.1.{}:2380", "http://10.0.0.4:2380"),
     ],
 )
-def test_new_member_is_registered_as_the_others_are(name: str, peers: str, expected: str) -> None:
+def test_peer_url_of_a_new_member_follows_the_pattern_of_existing_members(name: str, peers: str, expected: str) -> None:
     found = layout(name, peers=peers, addresses=RESOLVED)
     assert found.peer_urls(Node(name.format(4), "10.0.0.4")) == (expected,)
 
@@ -85,7 +85,7 @@ def test_names_that_do_not_resolve_are_not_taken_for_a_peer_network() -> None:
     ],
     ids=["IPv4", "IPv6", "names", "localhost", "NAT"],
 )
-def test_peer_network_needs_a_peer_address(options: dict[str, str]) -> None:
+def test_new_member_on_a_separate_peer_network_requires_a_peer_address(options: dict[str, str]) -> None:
     node = Node("new", "10.0.0.4")
     with pytest.raises(ValueError, match=r"driver_config\.peer_addresses"):
         layout(**options).peer_urls(node)
@@ -141,7 +141,7 @@ def test_member_with_a_host_name_listens_on_all_interfaces() -> None:
     ],
     ids=["moved", "not advertised", "name", "same URL", "two URLs", "peer network", "stale DNS record", "in use"],
 )
-def test_peer_url_is_updated_only_if_the_new_one_is_certain(
+def test_peer_url_is_updated_only_if_the_new_url_is_unambiguous(
     cluster: dict[str, Any], peers: str, clients: str, expected: PeerUrlChange
 ) -> None:
     member = Member("3", "m3", tuple(peers.split(",")), (f"http://{clients}:2379",))

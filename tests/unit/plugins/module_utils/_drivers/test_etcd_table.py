@@ -112,7 +112,7 @@ def test_unreachable_node_is_matched_by_the_address_of_a_host_name() -> None:
     assert names(found)["3"] == "c"
 
 
-def test_member_whose_name_does_not_resolve_may_be_any_unreachable_node() -> None:
+def test_member_whose_name_does_not_resolve_is_a_possible_match_for_any_unreachable_node() -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
     snapshot = snapshot_of(
         {"a": report(1, members), "b": report(2, members)},
@@ -125,7 +125,7 @@ def test_member_whose_name_does_not_resolve_may_be_any_unreachable_node() -> Non
     assert table(resolved).missing == {"c"}
 
 
-def test_unreachable_node_whose_name_does_not_resolve_may_be_any_dead_member() -> None:
+def test_unreachable_node_whose_name_does_not_resolve_is_a_possible_match_for_any_dead_member() -> None:
     """A headless Service has no DNS record for a pod that is down."""
     known = {f"10.0.0.{n}": {f"10.0.0.{n}"} for n in (1, 2, 3)}
     snapshot = snapshot_of({"a": report(1), "b": report(2)}, silent={"c": {"kv-2.kv.example.net"}}, addresses=known)
@@ -247,7 +247,7 @@ def test_members_with_the_same_name_are_displayed_with_their_ids() -> None:
     assert [one.display_name for one in found.details.values()] == ["etcd-1 (1)", "etcd-1 (2)", "10.0.0.3"]
 
 
-def test_lag_is_counted_from_the_leader_and_does_not_make_tables_differ() -> None:
+def test_lag_is_measured_against_the_leader_and_ignored_when_tables_are_compared() -> None:
     def with_indexes(*indexes: int) -> MemberTable:
         numbered = enumerate(indexes, start=1)
         return table(snapshot_of({f"n{n}": replace(report(n), details=Details(raft_index=i)) for n, i in numbered}))
@@ -270,7 +270,7 @@ def test_lag_is_counted_from_the_leader_and_does_not_make_tables_differ() -> Non
     ],
     ids=["other name", "host is down", "same name", "address", "other address", "same address", "same pod"],
 )
-def test_member_without_a_dns_record_is_not_a_differently_named_node_that_refuses(
+def test_member_without_a_dns_record_is_not_matched_to_a_refusing_node_with_another_name(
     node: Node, listed_as: dict[str, str], refuses: bool, is_other_server: bool
 ) -> None:
     members = (listed(1), listed(2), listed(3, "kv3.example.net"))
@@ -290,6 +290,6 @@ def test_member_is_unreachable_for_its_peers_only_if_no_voter_is_connected_to_it
     assert not snapshot.cut_off_ids, "no metrics were read"
 
 
-def test_only_voter_can_report_its_learner_as_dead() -> None:
+def test_learner_is_dead_if_the_single_voter_has_no_connection_to_it() -> None:
     members = (listed(1), listed(2, learner=True))
     assert table(snapshot_of({"a": report(1, members)}, connected={"1": set()})).by_name["etcd-2"].state == DEAD

@@ -142,14 +142,14 @@ def test_fresh_nodes_form_a_cluster_only_when_all_listed_nodes_respond() -> None
     assert planned({**clustered(A, B), **clustered(C)}, A, B, C, D).actions == {C: "connect", D: "no_answer"}
 
 
-def test_lone_node_with_data_or_with_more_definitions_is_the_seed() -> None:
+def test_new_cluster_forms_around_the_node_with_data_or_the_most_definitions() -> None:
     assert planned({**clustered(A), **clustered(B, data=MESSAGES)}).actions == {A: "connect"}
     user = Definition("user", "ann", 1)
     views = {**clustered(A, definitions=frozenset({user})), **clustered(B, definitions=frozenset({user, ORDERS}))}
     assert planned(views).actions == {A: "connect"}
 
 
-def test_clusters_of_equal_rank_are_left_alone() -> None:
+def test_two_clusters_of_equal_size_or_both_with_data_are_not_merged() -> None:
     assert set(planned({**clustered(A, B), **clustered(C, D), **clustered(E)}).actions.values()) == {"split"}
     assert planned({**clustered(A, data=MESSAGES), **clustered(B, data=MESSAGES)}).actions == {A: "split", B: "split"}
 
@@ -159,7 +159,7 @@ def test_clusters_of_equal_rank_are_left_alone() -> None:
     [clustered(D, data=MESSAGES), clustered(D, E), {D: clustered(A, B, D)[D]}],
     ids=["alone", "in a smaller cluster", "listing the old nodes of the same names"],
 )
-def test_empty_cluster_never_outranks_a_node_with_data(survivor: Views) -> None:
+def test_empty_cluster_is_never_preferred_to_a_node_with_data(survivor: Views) -> None:
     result = planned({**clustered(A, B, C), **survivor}, without_queues=(A, B, C))
     assert result.actions == dict.fromkeys((A, B, C), "split")
     assert result.observation.member_table.by_name[D].state == "runs"
@@ -171,7 +171,7 @@ def test_cluster_whose_queues_are_unknown_is_not_taken_for_empty() -> None:
     assert result.actions == {C: "data"}
 
 
-def test_node_joins_only_with_the_series_and_the_definitions_of_the_cluster() -> None:
+def test_node_joins_only_if_its_release_series_and_definitions_match_the_cluster() -> None:
     def with_lone(**fields: Any) -> Views:
         return {**clustered(A, B), **clustered(C, **fields)}
 
@@ -184,7 +184,7 @@ def test_node_joins_only_with_the_series_and_the_definitions_of_the_cluster() ->
     assert "queue orders in / (differs" in differs.text
 
 
-def test_member_that_lacks_replicas_gets_them_unless_the_lists_differ() -> None:
+def test_missing_replicas_are_added_unless_the_member_lists_differ() -> None:
     views, replicas = clustered(A, B, C), ReplicaStatus(frozenset({C, D}))
     assert planned(views, replicas=replicas).actions == {C: "connect"}
     views[B] = replace(views[B], peers=frozenset({A}))
@@ -203,7 +203,7 @@ def test_member_that_lacks_replicas_gets_them_unless_the_lists_differ() -> None:
     ],
     ids=["partition", "slow node monitor", "other list", "no link", "other store", "no leader"],
 )
-def test_nothing_is_changed_while_members_differ(change: dict[str, Any], blocker: str) -> None:
+def test_nothing_is_changed_while_members_disagree_about_the_cluster(change: dict[str, Any], blocker: str) -> None:
     views = clustered(A, B, C)
     views[B] = replace(views[B], **change)
     result = planned({**views, **clustered(D)})
@@ -212,7 +212,7 @@ def test_nothing_is_changed_while_members_differ(change: dict[str, Any], blocker
 
 
 @pytest.mark.parametrize("store", ["mnesia", KHEPRI])
-def test_emptied_node_that_keeps_a_member_from_booting_is_named(store: str) -> None:
+def test_wiped_node_that_keeps_a_member_from_booting_is_reported(store: str) -> None:
     views = {A: clustered(A, B, C, store=store)[A], **clustered(C, store=store)}
     result = planned(views, A, B, C)
     assert result.verdict == "no_quorum"
@@ -220,7 +220,7 @@ def test_emptied_node_that_keeps_a_member_from_booting_is_named(store: str) -> N
     assert (f"start {B}," in result.text) == (store != KHEPRI)
 
 
-def test_members_must_prove_their_quorum() -> None:
+def test_verdict_is_no_quorum_unless_the_quorum_check_succeeds() -> None:
     views = clustered(A, B, C)
     assert planned(views).verdict == "whole"
     assert planned(views, cut_off=(A, B, C)).verdict == "no_quorum"
@@ -240,7 +240,7 @@ def test_cluster_is_not_whole_while_a_replica_cannot_vote(problem: str) -> None:
     assert planned(clustered(A, B, C), replicas=replicas).verdict == "not_whole"
 
 
-def test_missing_replica_that_the_plan_restores_is_not_also_a_fault() -> None:
+def test_missing_replica_that_the_plan_restores_is_not_reported_as_a_blocker() -> None:
     replicas = ReplicaStatus(frozenset({C}), (ReplicaProblem("missing", C, "queue://orders"),))
     result = planned(clustered(A, B, C), replicas=replicas)
     assert (result.actions, result.plan.blockers) == ({C: "connect"}, ())
@@ -255,7 +255,7 @@ def test_shrink_is_advised_only_for_a_node_that_is_not_a_member() -> None:
     assert "shrink" not in with_replica_on(C).text
 
 
-def test_script_that_adds_replicas_is_given_the_members_that_are_down_too() -> None:
+def test_script_that_adds_replicas_also_receives_the_members_that_are_down() -> None:
     members = Mock(call=AsyncMock(return_value="ok"))
     changes = Changes(members, cast(ClusterQueries, Queries()), grow=True, may_lose=lambda _queue: False)
     views = clustered(A, B, C)
@@ -266,12 +266,12 @@ def test_script_that_adds_replicas_is_given_the_members_that_are_down_too() -> N
     assert (inputs["members"], inputs["listed"]) == ({A, B}, {A, B, C})
 
 
-def test_survivor_beside_a_new_cluster_of_the_same_names_is_said_to_have_the_only_copy() -> None:
+def test_surviving_member_is_reported_as_the_only_copy_if_its_peers_formed_a_new_cluster() -> None:
     survivor = replace(clustered(A, B, C)[A], state="booting")
     assert "only copy" in planned({A: survivor, **clustered(B, C)}, without_queues=(B, C)).text
 
 
-def test_emptied_node_that_khepri_took_back_is_a_member_although_it_has_its_own_id() -> None:
+def test_wiped_node_that_khepri_readmitted_is_a_member_despite_a_different_cluster_id() -> None:
     views = clustered(A, B, C, cluster_id="old")
     grouping = ClusterGrouping({**views, A: replace(views[A], cluster_id="new")})
     assert (grouping.running, grouping.rival, grouping.cluster_id) == ({A, B, C}, None, "old")
@@ -279,7 +279,9 @@ def test_emptied_node_that_khepri_took_back_is_a_member_although_it_has_its_own_
 
 @pytest.mark.parametrize("cluster_id", ["id", ""], ids=["with cluster ID", "with definitions loaded at boot"])
 @pytest.mark.parametrize("state", ["running", "booting", "stopped"])
-def test_forgotten_node_with_a_longer_list_is_not_the_cluster(state: str, cluster_id: str) -> None:
+def test_removed_node_with_a_longer_stale_member_list_is_reported_as_another_cluster(
+    state: str, cluster_id: str
+) -> None:
     stale = replace(clustered(A, B, C, D, cluster_id=cluster_id)[A], state=state)
     result = planned({A: stale, **clustered(B, C, cluster_id=cluster_id)})
     assert (result.verdict, result.actions) == ("not_whole", {A: "other_cluster"})
@@ -287,7 +289,7 @@ def test_forgotten_node_with_a_longer_list_is_not_the_cluster(state: str, cluste
 
 
 @pytest.mark.parametrize("state", ["pause_minority", "pause_if_all_down"])
-def test_paused_node_is_named_and_is_never_taken_for_a_forgotten_one(state: str) -> None:
+def test_paused_node_is_reported_as_paused_without_advice_to_reset_it(state: str) -> None:
     result = planned({**clustered(A, B), C: replace(clustered(A, B, C)[C], state=state)})
     assert result.actions == {C: "no_answer"}
     assert f"paused by {state}" in result.text
@@ -314,14 +316,14 @@ def test_alarms_and_mixed_releases_are_warnings() -> None:
     assert re.search("alarm for disk.*4.0.5, 4.0.6", result.observation.member_table.note)
 
 
-def test_change_fails_if_the_member_that_was_to_make_it_is_gone() -> None:
+def test_change_fails_if_the_member_chosen_to_run_it_is_gone() -> None:
     changes = Changes(cast(BeamMembers, None), cast(ClusterQueries, None), grow=False, may_lose=lambda _queue: False)
     outcome = asyncio.run(changes.make(Action(PRUNE, C, Reason.NOT_DESIRED, A), ClusterGrouping(clustered(B, C))))
     assert isinstance(outcome, Failed)
     assert A in outcome.reason
 
 
-def test_replies_are_parsed() -> None:
+def test_valid_rabbitmq_replies_are_parsed() -> None:
     view = parse_node_status(A, STATUS)
     assert (view.peers, view.down, view.series, view.cluster_id) == ({B}, {B}, "3.10", "id")
     assert not view.table.partitions  # C is not a member
@@ -355,7 +357,7 @@ def test_malformed_reply_makes_the_node_unreachable(parse: Any, replies: list[An
             parse(reply)
 
 
-def test_change_results_name_their_facts() -> None:
+def test_failed_change_is_reported_with_the_details_from_the_reply() -> None:
     assert parse_change_problem("ok", A) is parse_change_problem(("ok", "already_member"), A) is None
     assert change_results.is_already_forgotten(("failed", ("error", ("not_a_cluster_node", b"..."))))
     assert "2 of its clients" in parse_change_problem(("clients", 2), A).reason
@@ -365,7 +367,7 @@ def test_change_results_name_their_facts() -> None:
     assert isinstance(parse_change_problem(("badrpc", "timeout"), A), Unknown)
 
 
-def test_no_erlang_term_reaches_a_user() -> None:
+def test_messages_contain_no_raw_erlang_terms() -> None:
     """Covers every atom that a changing script documents as its result."""
     scripts = Path(change_results.__file__).with_name("scripts")
     headers = "".join((scripts / f"{name}.erl").read_text() for name in ("join", "forget", "remove_replicas"))

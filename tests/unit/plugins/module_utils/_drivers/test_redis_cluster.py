@@ -106,18 +106,18 @@ def empty():
     return Fake(knows=set())
 
 
-def test_healthy_cluster_needs_nothing():
+def test_no_change_is_planned_for_a_healthy_cluster():
     assert planned(healthy(), range(1, 7), replicas=1, rebalance=True, create=True) == []
 
 
 @pytest.mark.parametrize(
     ("flags", "expected"), [("", "no_answer"), ("fail?", "no_answer"), ("fail", "forget"), ("noaddr", "forget")]
 )
-def test_replica_is_forgotten_only_when_the_primaries_flag_it(flags, expected):
+def test_replica_is_removed_only_when_the_primaries_flag_it_as_failed(flags, expected):
     assert planned({**healthy(), 6: Fake(primary=3, runs=False, flags=flags)}, range(1, 6)) == [(expected, 6)]
 
 
-def test_member_that_only_one_node_still_lists_is_forgotten_again():
+def test_removal_is_repeated_if_one_node_still_lists_the_removed_member():
     nodes = {**healthy(), 7: Fake(primary=3, runs=False, flags="fail", knows=set())}
     nodes[6].knows = set(range(1, 8))
     for number in range(1, 6):
@@ -126,7 +126,7 @@ def test_member_that_only_one_node_still_lists_is_forgotten_again():
 
 
 @pytest.mark.parametrize("accepted", [[], ["*"]])
-def test_dead_primary_with_a_replica_stays_whatever_loss_is_accepted(accepted):
+def test_dead_primary_with_a_replica_is_kept_regardless_of_accept_loss(accepted):
     nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="fail")}
     assert planned(nodes, range(2, 7), {"accept_loss": accepted}) == [("owns_slots", 1)]
 
@@ -140,7 +140,7 @@ def test_dead_primary_with_a_replica_stays_whatever_loss_is_accepted(accepted):
     ],
     ids=["has the data", "has restarted", "has copied an empty node"],
 )
-def test_replica_of_a_lost_primary_takes_over_only_with_the_data(info, expected):
+def test_replica_of_a_lost_primary_is_promoted_only_if_it_has_the_data(info, expected):
     nodes = {**healthy(), 1: Fake(THIRDS[0], runs=False, flags="noaddr"), 4: Fake(primary=1, info=info)}
     assert planned(nodes, range(2, 7)) == expected
 
@@ -165,7 +165,7 @@ def test_nothing_changes_without_a_majority_of_primaries():
         ((0, 1), [("changing", 1)]),
     ],
 )
-def test_only_the_highest_open_slots_count_as_an_interrupted_run(slots, expected):
+def test_open_slots_count_as_an_interrupted_drain_only_if_they_are_the_highest_of_the_primary(slots, expected):
     nodes = healthy()
     nodes[1].own = " ".join(f"[{slot}->-{id_of(2)}]" for slot in slots)
     nodes[2].own = " ".join(f"[{slot}-<-{id_of(1)}]" for slot in slots)
@@ -207,7 +207,7 @@ def test_new_nodes_get_the_roles_that_the_options_ask_for(config, roles):
     assert planned({**healthy(), 7: empty(), 8: empty()}, range(1, 9), **config) == [("meet", 7), ("meet", 8), *roles]
 
 
-def test_forgotten_node_that_still_lists_the_members_is_not_met():
+def test_removed_node_that_still_lists_the_members_is_not_added_again():
     nodes = {**healthy(), 7: Fake(knows=set(range(1, 7)))}
     assert planned(nodes, [1, 7], {"prune": False})[-1] == ("other_cluster", 7)
 
@@ -228,7 +228,7 @@ def test_partial_discovery_creates_no_cluster():
     ],
     ids=["healthy", "a replica is behind", "a primary is down", "min_tolerance", "a slot is open"],
 )
-def test_member_may_stop_only_if_its_shard_keeps_a_current_copy(changes, policy, may_stop):
+def test_member_may_stop_only_if_its_shard_has_another_up_to_date_node(changes, policy, may_stop):
     topology, driver, desired, observation = observed({**healthy(), **changes}, range(1, 7), policy, {})
     readiness = asyncio.run(driver.read_readiness(observation))
     rules = StopRules(frozenset(node.name for node in desired), observation, readiness, topology.policy, {})
@@ -262,7 +262,7 @@ def test_drain_moves_each_slot_once_and_fills_the_smallest_primaries(cuts):
     assert max(slot_count(slots[one]) for one in receivers) <= min(slot_count(slots[one]) for one in targets) + 1
 
 
-def test_lines_with_ipv6_host_names_and_no_address_are_parsed():
+def test_cluster_nodes_lines_with_ipv6_host_names_or_no_address_are_parsed():
     text = (
         f"{id_of(1)} fd00::1:7000@17000,pod-0.redis,tls-port=0 myself,master - 0 0 1 connected 0-5 7 [7->-{id_of(2)}]\n"
         f"{id_of(2)} :0@0 master,noaddr - 17 0 2 disconnected\n"
@@ -288,7 +288,7 @@ def test_malformed_slots_are_an_error(end):
         (["10.0.0.1", "10.0.0.1:6379"], {}, r"config.nodes\[1\]"),
     ],
 )
-def test_bad_options_are_named(nodes, config, option):
+def test_error_names_the_invalid_option(nodes, config, option):
     with pytest.raises(OptionError, match=option):
         topology_of(
             {"strategy": "static", "config": {"nodes": nodes}, "driver": "redis_cluster", "driver_config": config}

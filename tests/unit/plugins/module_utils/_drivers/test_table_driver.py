@@ -95,7 +95,7 @@ def performed(driver: Simulated, action: Action = REMOVAL) -> Outcome:
     [(NODES, "5"), (NODES[:4], "5"), (FORWARDED, "5"), (NODES[:4], "45")],
     ids=["listed", "unlisted", "listed at another address", "one listed and one unlisted"],
 )
-def test_frozen_members_cost_a_run_one_timeout(desired: list[Node], frozen: str) -> None:
+def test_frozen_members_delay_the_run_by_only_one_timeout(desired: list[Node], frozen: str) -> None:
     driver = Simulated(frozen)
     (first, waits), (second, more_waits) = observed(driver, desired), observed(driver, desired)
     assert (waits, more_waits) == (1, 0)
@@ -103,7 +103,7 @@ def test_frozen_members_cost_a_run_one_timeout(desired: list[Node], frozen: str)
     assert {entry.id for entry in first.member_table.entries if entry.state == DEAD} == set(frozen)
 
 
-def test_member_that_wakes_up_is_not_dead_and_is_read_by_the_next_run() -> None:
+def test_member_that_unfreezes_is_not_marked_dead_and_is_queried_by_the_next_run() -> None:
     driver = Simulated("5")
     observed(driver, NODES[:4])
     driver.frozen = ""

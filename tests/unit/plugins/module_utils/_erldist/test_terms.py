@@ -89,7 +89,7 @@ SPECIFIED = {
 
 
 @pytest.mark.parametrize(("recorded", "term"), [*RECORDED.values(), *SPECIFIED.values()], ids=[*RECORDED, *SPECIFIED])
-def test_each_form_is_decoded_and_survives_encoding(recorded: str, term: object) -> None:
+def test_each_term_encoding_is_decoded_and_survives_a_round_trip(recorded: str, term: object) -> None:
     decoded = decode(bytes.fromhex(recorded))
     assert decoded == term
     assert type(decoded) is type(term)

@@ -100,7 +100,7 @@ def test_error_lists_all_paths_if_no_file_exists(tmp_path: Path) -> None:
     assert "no path" in option_error("", "")
 
 
-def test_a_file_that_the_topology_names_must_exist(first: Path, tmp_path: Path) -> None:
+def test_missing_kubeconfig_is_an_error_if_the_topology_names_it(first: Path, tmp_path: Path) -> None:
     gone = str(tmp_path / "gone")
     error_text = f"config.kubeconfig: {gone!r} can't be read: No such file or directory"
     assert option_error(first, gone, must_exist=True) == error_text
@@ -180,7 +180,7 @@ def test_context_without_a_user_is_accepted(first: Path) -> None:
     assert chosen(first).user == {}
 
 
-def test_the_target_follows_the_environment_and_holds_no_token(
+def test_api_server_cache_key_depends_on_the_environment_and_contains_no_token(
     first: Path, second: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     nothing_given: defaultdict[str, Any] = defaultdict(lambda: None)

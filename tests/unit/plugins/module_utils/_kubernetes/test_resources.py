@@ -14,7 +14,7 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._kubernetes.resou
 from ansible_collections.selfheal.cluster.plugins.module_utils._model.errors import DiscoveryError
 
 
-def test_page_gives_items_and_continue_token_or_an_error() -> None:
+def test_list_page_is_parsed_into_items_and_continue_token_or_rejected() -> None:
     payload = {"kind": "PodList", "metadata": {"continue": "x"}, "items": [1]}
     assert parse_list_page(payload, RESOURCES["pods"]) == ([1], "x")
     assert parse_list_page({**payload, "metadata": {}}, RESOURCES["pods"]) == ([1], "")
@@ -23,7 +23,7 @@ def test_page_gives_items_and_continue_token_or_an_error() -> None:
             parse_list_page(wrong, RESOURCES["pods"])
 
 
-def test_page_gives_its_resource_version_or_an_error() -> None:
+def test_resource_version_is_read_from_a_list_page_or_the_page_is_rejected() -> None:
     payload = {"kind": "PodList", "metadata": {"resourceVersion": "7", "continue": "x"}, "items": []}
     assert list_resource_version(payload, RESOURCES["pods"]) == "7"
     for wrong in (None, {**payload, "kind": "NodeList"}, {**payload, "metadata": {}}, {**payload, "metadata": None}):

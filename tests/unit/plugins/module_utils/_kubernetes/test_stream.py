@@ -35,7 +35,7 @@ def events(*chunks: bytes, limit: int = 1000) -> list[WatchEvent]:
 
 
 class TestDecoder:
-    def test_each_line_is_an_event(self) -> None:
+    def test_each_line_of_a_watch_stream_is_decoded_as_one_event(self) -> None:
         data = line("ADDED", "1") + line("MODIFIED", "2") + b"\r\n\n" + line("DELETED", "3") + line("BOOKMARK", "4")
         assert [(event.type, event.version) for event in events(data)] == [
             ("ADDED", "1"),
@@ -48,7 +48,7 @@ class TestDecoder:
         assert events(line("ADDED", "1") + line("ADDED", "2")[:-1]) == [WatchEvent("ADDED", "1", {})]
 
     @given(st.lists(st.integers(1, 60)))
-    def test_chunks_may_end_anywhere(self, sizes: list[int]) -> None:
+    def test_events_are_decoded_wherever_the_chunk_boundaries_fall(self, sizes: list[int]) -> None:
         data = b"".join(line("ADDED", str(number)) for number in range(1, 6))
         chunks = []
         for size in sizes:
@@ -56,7 +56,7 @@ class TestDecoder:
             data = data[size:]
         assert [event.version for event in events(*chunks, data)] == ["1", "2", "3", "4", "5"]
 
-    def test_an_error_has_a_status(self) -> None:
+    def test_error_event_carries_its_status_code(self) -> None:
         status = {"kind": "Status", "code": 410, "message": "too old resource version"}
         [event] = events(json.dumps({"type": "ERROR", "object": status}).encode() + b"\n")
         assert (event.type, event.version, event.code) == ("ERROR", "", 410)
@@ -68,7 +68,7 @@ class TestDecoder:
         with pytest.raises(InvalidStreamError, match="longer than 0 MiB"):
             events(*chunks, limit=100)
 
-    def test_limit_applies_per_line_not_per_chunk(self) -> None:
+    def test_size_limit_applies_per_line_not_per_chunk(self) -> None:
         assert len(events(line("ADDED") * 1000, limit=100)) == 1000
 
     def test_events_before_an_invalid_line_are_delivered(self) -> None:
@@ -170,7 +170,7 @@ class TestWatchErrorReporter:
             reporter.report_working(what)
         assert lines == ["a is away; trying again", "b: works again"]
 
-    def test_forbidden_is_reported_for_each_namespace(self) -> None:
+    def test_http_403_is_reported_for_each_namespace(self) -> None:
         lines: list[str] = []
         reporter = WatchErrorReporter(lines.append)
         for what in ("a", "b"):

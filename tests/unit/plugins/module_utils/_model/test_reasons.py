@@ -28,7 +28,7 @@ def types_in(value: object) -> set[type]:
 PLAIN = {str, int, float, bool, type(None)}
 
 
-def test_members_print_as_their_values() -> None:
+def test_reason_and_verdict_enums_print_as_their_values() -> None:
     for member in (*Reason, *Verdict):
         printed = [str(member), f"{member}", f"{member:<1}"]
         assert printed == [member.name.lower()] * 3 == [member.value] * 3

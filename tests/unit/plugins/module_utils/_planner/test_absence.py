@@ -172,7 +172,7 @@ def test_members_waiting_for_absence_count_towards_max_prune() -> None:
     assert reason_for(5, discovered(1, 2, 3), absences, 330, policy=policy) == "max_prune"
 
 
-def test_running_members_that_disappear_in_turns_block_pruning_for_a_day() -> None:
+def test_running_members_that_are_alternately_unlisted_block_pruning_for_a_day() -> None:
     polls = ((0, 1, 2, 3, 4, 5), (5, 1, 2, 3, 4), (10, 1, 2, 3, 5), (15, 1, 2, 3, 4, 5))
     absences = after(*polls)
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20) == "samples"
@@ -215,7 +215,7 @@ def test_absent_for_zero_disables_sampling_detection() -> None:
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20, policy=AT_ONCE) == "not_desired"
 
 
-def test_answers_are_samples_only_if_each_omits_a_node_of_the_other() -> None:
+def test_answers_count_as_random_subsets_only_if_each_omits_a_node_that_the_other_lists() -> None:
     assert union_if_sampled([discovered(1, 2), discovered(1, 2, 3)]) is None
     assert union_if_sampled([discovered(1, 2, 3), discovered(1, 2)]) is None
     union = union_if_sampled([discovered(1, 2, 3), discovered(1, 2, 3, 4), discovered(1, 2, 4)])

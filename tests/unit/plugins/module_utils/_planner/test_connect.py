@@ -45,7 +45,7 @@ def test_pairwise_plan_links_every_pair_once_and_spreads_the_calls(count) -> Non
     assert max(calls.values()) - min(calls.values()) <= 1
 
 
-def test_one_sided_link_is_made_by_the_end_that_lacks_it() -> None:
+def test_one_sided_link_is_repaired_from_the_node_that_lacks_it() -> None:
     views = {name(1): View(name(1), names(2)), name(2): View(name(2), frozenset())}
     assert edges(plan(discovered(1, 2), Observation(views), AT_ONCE, PAIRWISE)) == [(name(2), name(1))]
 

@@ -31,7 +31,7 @@ def planned(gates: Gates) -> Plan:
         (Gates(paused="upgrade", pending_change="a removal", recent_connects={name(6): 2}), "paused"),
     ],
 )
-def test_closed_gate_refuses_every_change(gates, reason):
+def test_pause_or_pending_change_refuses_every_change(gates, reason):
     assert refused(planned(gates)) == [("prune", name(5), reason), ("connect", name(6), reason)]
     assert not planned(gates).stages
 

@@ -158,7 +158,7 @@ def test_prune_advises_deleting_the_database_if_the_node_could_return() -> None:
         assert ("Delete its database" in prune.detail) is has_advice
 
 
-def test_one_sided_link_is_refused_as_unsteady() -> None:
+def test_no_join_is_planned_while_only_one_of_two_nodes_lists_the_other() -> None:
     views = (View(name(1), names(2)), View(name(2), frozenset()))
     found = planned(discovered(1, 2), with_views(mesh(), *views))
     assert (edges(found), refused(found)) == ([], {name(2): "unsteady"})

@@ -291,7 +291,7 @@ def test_learner_outside_the_scope_still_blocks_an_addition() -> None:
     assert [(action.node, action.reason) for action in found.refusals] == [("kv5", "changing")]
 
 
-def test_minority_source_removes_a_dead_member_only_if_it_lists_replacements() -> None:
+def test_source_that_lists_a_minority_removes_a_dead_member_only_if_it_lists_replacements() -> None:
     assert not planned(_cluster(3, dead="kv3"), ["kv1"], LIVE)[0].prunes
     found, _rules = planned(_cluster(3, dead="kv3"), ["kv1", "kv4", "kv5"], LIVE)
     assert [action.node for action in found.prunes] == ["kv3"]

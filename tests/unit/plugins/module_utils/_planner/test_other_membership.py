@@ -65,7 +65,7 @@ def test_unresponsive_undesired_member_is_not_disconnected_if_there_is_a_table()
 
 
 @pytest.mark.parametrize("rules", ALL_RULES)
-def test_rabbitmq_is_not_connected_by_link(rules) -> None:
+def test_rabbitmq_nodes_are_not_connected_with_plain_erlang_links(rules) -> None:
     """This covers separate islands and a node that only the members can reach."""
     apart = with_tables(mesh((1,), (2,), (3,), synced=True), {2: RABBIT})
     planned = plan(discovered(1, 2, 3, 4), apart, AT_ONCE, rules)
@@ -103,7 +103,7 @@ def test_full_mesh_with_a_member_table_is_not_converged(table) -> None:
 
 
 @pytest.mark.parametrize("option", ["connect", "disconnect", "list_nodes"])
-def test_custom_function_lifts_only_the_matching_refusal(option) -> None:
+def test_custom_function_lifts_the_member_table_refusal_only_for_its_own_operation(option) -> None:
     rules = replace(TRANSITIVE, by_link=TRANSITIVE.by_link - {option})
     apart = with_tables(mesh((1, 9), (2,)), {1: RABBIT, 2: RABBIT})
     planned = plan(discovered(1, 2), apart, AT_ONCE, rules)

@@ -96,7 +96,7 @@ def test_every_undesired_member_gets_exactly_one_kind_of_decision(scenario) -> N
 
 
 @given(scenarios() | arbitrary_scenarios())
-def test_only_members_that_answer_are_called(scenario) -> None:
+def test_actions_run_only_on_members_that_respond(scenario) -> None:
     discovery, observation, found = scenario.discovery, scenario.observation, scenario.plan()
     for action in (*found.connects, *found.prunes):
         assert action.observer in observation.views
@@ -107,7 +107,7 @@ def test_only_members_that_answer_are_called(scenario) -> None:
 
 
 @given(scenarios() | arbitrary_scenarios(), st.randoms(use_true_random=False))
-def test_the_order_of_the_inputs_does_not_matter(scenario, shuffler: random.Random) -> None:
+def test_plan_does_not_depend_on_the_order_of_the_inputs(scenario, shuffler: random.Random) -> None:
     nodes, views = list(scenario.discovery.nodes), list(scenario.observation.views.items())
     shuffler.shuffle(nodes)
     shuffler.shuffle(views)
@@ -191,7 +191,7 @@ def test_no_joins_or_prunes_while_members_disagree(scenario) -> None:
 
 
 @given(scenarios(st.sampled_from(SHARED_LIST_RULES)) | arbitrary_scenarios(st.sampled_from(SHARED_LIST_RULES)))
-def test_spreading_prune_is_sent_once_per_island(scenario) -> None:
+def test_prune_that_propagates_is_sent_once_per_island(scenario) -> None:
     parts = islands(scenario.observation.views, scenario.observation.members)
     calls = [(action.node, part) for action in scenario.plan().prunes for part in parts if action.observer in part]
     assert len(calls) == len(set(calls))

@@ -26,7 +26,7 @@ def refusals(*args, **kwargs):
 FIVE = mesh((1, 2, 3, 4, 5))
 
 
-def test_member_that_must_leave_by_itself_is_its_own_observer() -> None:
+def test_prune_runs_on_the_leaving_member_if_it_must_disconnect_itself() -> None:
     prunes = plan(discovered(1, 2, 3, 4), FIVE, AT_ONCE, EXCLUSIVE).prunes
     assert [(action.observer, action.node) for action in prunes] == [(name(5), name(5))]
 
@@ -96,14 +96,14 @@ def test_unauthoritative_source_prunes_only_with_prune_unauthoritative() -> None
 
 
 @pytest.mark.parametrize(("allow_empty", "reason"), [(False, "unconfirmed"), (True, "not_desired")])
-def test_an_empty_discovery_confirms_nothing_unless_the_list_may_be_empty(allow_empty, reason) -> None:
+def test_empty_discovery_confirms_a_prune_only_with_allow_empty(allow_empty, reason) -> None:
     policy = dataclasses.replace(AT_ONCE, confirmations=3, allow_empty=allow_empty)
     four = discovered(1, 2, 3, 4)
     found = plan(four, mesh((1, 2, 3, 4, 5)), policy, EXCLUSIVE, [four, discovered()])
     assert [action.reason for action in found.actions] == [reason]
 
 
-def test_confirmations_are_complete_discoveries_in_a_row_that_miss_the_node() -> None:
+def test_prune_is_confirmed_only_by_consecutive_complete_discoveries_that_omit_the_node() -> None:
     policy = dataclasses.replace(AT_ONCE, confirmations=3)
     now, listed = discovered(1, 2, 3, 4), discovered(1, 2, 3, 4, 5)
     partial = Discovery.partial(now.nodes, ["why"])
@@ -177,7 +177,7 @@ def test_a_desired_node_is_never_pruned_whatever_its_state(state) -> None:
     assert [(action.kind, action.node) for action in found.actions] == [("keep", name(5))]
 
 
-def test_irreversible_rules_prune_only_members_reported_down() -> None:
+def test_driver_with_irreversible_removal_prunes_only_members_reported_down() -> None:
     views = {key: dataclasses.replace(view, down=frozenset([name(5)])) for key, view in FIVE.views.items()}
     del views[name(5)]
     prunes = plan(discovered(1, 2, 3), Observation({**views}), AT_ONCE, IRREVERSIBLE)

@@ -63,7 +63,7 @@ HEALTHY = table(RUNS, RUNS, RUNS)
 
 
 @pytest.mark.parametrize("size", [1, 2, 3, 4, 5])
-def test_member_that_may_vote_stops_exactly_if_the_others_that_run_are_a_majority(size: int) -> None:
+def test_voter_may_stop_only_if_the_other_running_voters_are_a_majority(size: int) -> None:
     for states in product((RUNS, SILENT, DEAD), repeat=size):
         decider = rules(table(*states))
         for name, state in zip("abcde", states):
@@ -72,12 +72,12 @@ def test_member_that_may_vote_stops_exactly_if_the_others_that_run_are_a_majorit
             assert (not decider.may_stop(name).obstacles) == is_safe, (states, name)
 
 
-def test_obstacle_names_the_member_that_is_down() -> None:
+def test_refusal_to_stop_names_the_member_that_is_down() -> None:
     (obstacle,) = rules(table(RUNS, RUNS, DEAD)).may_stop("a").obstacles
     assert obstacle.detail.endswith("behind: c")
 
 
-def test_obstacle_names_force_if_a_stop_can_never_be_safe() -> None:
+def test_refusal_to_stop_suggests_force_if_a_stop_can_never_be_safe() -> None:
     assert "force" in rules(table(RUNS, RUNS)).may_stop("a").obstacles[0].detail
     assert "force" in rules(HEALTHY, group("ab", "ab")).may_stop("a").obstacles[0].detail
 
@@ -113,7 +113,7 @@ def test_unread_replicas_and_a_pending_change_block_every_stop() -> None:
 
 
 @pytest.mark.parametrize("known_by", ["recorded", "drained"])
-def test_one_member_of_a_table_is_in_maintenance_at_a_time(known_by: str) -> None:
+def test_only_one_member_may_be_in_maintenance_at_a_time(known_by: str) -> None:
     options: dict[str, Any] = {known_by: "c"}
     assert reasons(rules(table(*[RUNS] * 5), **options)) == {name: ["maintenance"] for name in "abde"}
 
@@ -126,26 +126,26 @@ def test_replica_that_is_behind_blocks_the_other_replicas_of_its_queue() -> None
     assert decider.why_not_back("a") == decider.why_not_back("d") == ""
 
 
-def test_shard_needs_one_other_current_replica() -> None:
+def test_member_of_a_shard_may_stop_only_if_another_replica_is_up_to_date() -> None:
     assert reasons(rules(HEALTHY, group("ab", "ab", needs_majority=False))) == {}
     assert reasons(rules(HEALTHY, group("ab", "a", needs_majority=False))) == {"a": ["no_quorum"]}
 
 
-def test_classic_queue_causes_a_warning_and_no_obstacle() -> None:
+def test_classic_queue_causes_a_warning_but_does_not_block_a_stop() -> None:
     decider = rules(HEALTHY, group("a", "a", needs_majority=False, is_optional=True))
     assert reasons(decider) == {}
     assert "queue:shop/orders" in decider.may_stop("a").warnings[0]
     assert decider.may_stop("b").warnings == ()
 
 
-def test_member_is_not_back_while_its_queue_has_no_leader() -> None:
+def test_member_does_not_count_as_recovered_while_its_queue_has_no_leader() -> None:
     assert "queue:shop/orders" in rules(HEALTHY, group("abc", "")).why_not_back("a")
 
 
 @pytest.mark.parametrize(
     "decider", [rules(table(RUNS, RUNS, DEAD)), rules(table(RUNS, RUNS, SILENT)), rules(HEALTHY, drained="c")]
 )
-def test_member_that_is_down_behind_or_drained_is_not_back(decider: StopRules) -> None:
+def test_member_that_is_down_lagging_or_drained_does_not_count_as_recovered(decider: StopRules) -> None:
     assert decider.why_not_back("c")
     assert not decider.why_not_back("a")
 
@@ -172,6 +172,6 @@ def test_nodes_in_maintenance_do_not_count_towards_min_nodes() -> None:
     assert reasons(rules(full, recorded="c", min_nodes=2)) == {"a": ["min_nodes"], "b": ["min_nodes"]}
 
 
-def test_node_of_a_mesh_is_back_once_it_is_linked() -> None:
+def test_mesh_node_counts_as_recovered_once_it_is_connected() -> None:
     assert "not connected" in rules(mesh("ab", alone="c"), recorded="c").why_not_back("c")
     assert rules(mesh("ab", "ac", "bc"), recorded="c").why_not_back("c") == ""

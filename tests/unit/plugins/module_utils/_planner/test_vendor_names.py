@@ -15,7 +15,7 @@ VENDORS = re.compile(r"etcd|rabbit|mnesia|khepri|ejabberd|redis|valkey|mongo|`gl
 
 
 @pytest.mark.parametrize("package", ["_planner", "_rules", "_model"])
-def test_core_names_no_vendor(package: str) -> None:
+def test_core_packages_mention_no_specific_product(package: str) -> None:
     found = {path.name: VENDORS.findall(path.read_text()) for path in (CORE / package).rglob("*.py")}
     assert found
     assert {name: words for name, words in found.items() if words} == {}

@@ -43,7 +43,7 @@ def test_fully_linked_cluster_is_whole(rules) -> None:
     assert found(discovered(1, 2, 3), mesh((1, 2, 3)), rules) == ("whole",)
 
 
-def test_failed_discovery_is_the_only_verdict() -> None:
+def test_failed_discovery_gives_only_the_discovery_failed_verdict() -> None:
     failed = Discovery.failed(["403"])
     assert verdicts(failed, mesh((1, 2, 3)), plan(discovered(1), mesh((1,)), AT_ONCE, EXCLUSIVE)) == (
         "discovery_failed",
@@ -104,7 +104,7 @@ def test_members_that_disagree_are_partitioned() -> None:
     assert found(discovered(1, 2, 3), disagree, JOINS_ALONE)[0] == "partitioned"
 
 
-def test_partition_reported_by_a_member_table_gives_partitioned() -> None:
+def test_partition_reported_by_a_member_table_gives_the_partitioned_verdict() -> None:
     views = dict(mesh((1, 2, 3)).views)
     views[name(1)] = replace(views[name(1)], table=TableReport(RABBITMQ, frozenset({name(2)})))
     assert found(discovered(1, 2, 3), Observation(views)) == ("partitioned", "not_whole")

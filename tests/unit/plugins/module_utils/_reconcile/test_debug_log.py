@@ -75,7 +75,7 @@ def test_cutting_a_long_line_exposes_no_part_of_a_secret():
     assert line.endswith("x******…")
 
 
-def test_outside_text_cannot_forge_a_line():
+def test_untrusted_text_cannot_forge_a_log_line():
     assert logged(lambda: log.debug("%s", "one\ntwo\x1b[2J")) == ["chat: one two [2J"]
 
 

@@ -22,7 +22,7 @@ SYSTEMS = pytest.mark.parametrize("system", [SimulatedEtcd, SimulatedRabbitMQ])
 
 
 @SYSTEMS
-def test_runs_reach_whole_from_any_state_with_a_quorum(
+def test_repeated_runs_make_the_cluster_whole_from_any_state_with_a_quorum(
     system: type[SimulatedTable], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     checked = 0

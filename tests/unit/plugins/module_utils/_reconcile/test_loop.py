@@ -122,7 +122,7 @@ def test_loop_fails_if_its_last_run_fails_and_reports_earlier_changes(loop) -> N
     assert kinds(raised.value.result["events"]) == [("joined", name(3)), ("round_failed", None)]
 
 
-def test_member_that_dies_and_returns_gives_lost_and_back_events(loop) -> None:
+def test_member_that_dies_and_returns_is_reported_as_lost_and_then_as_back(loop) -> None:
     cluster = Cluster(names(1, 2, 3))
 
     def before_poll(number) -> None:

@@ -127,7 +127,7 @@ def codes(result: dict[str, Any]) -> list[str]:
     return [one["reason"] for one in result["reasons"]]
 
 
-def test_both_states_are_idempotent_and_check_mode_predicts_them(scene: Scene) -> None:
+def test_entering_and_leaving_maintenance_are_idempotent_and_predicted_by_check_mode(scene: Scene) -> None:
     for call, operations in ((scene.begin, ["record", "hand_over"]), (scene.end, ["undo_hand_over", "clear"])):
         before = scene.recorded, set(scene.driver.drained)
         assert call(A, check_mode=True)["operations"] == operations
@@ -172,7 +172,7 @@ def test_failed_hand_over_is_undone(scene: Scene) -> None:
     assert (result["changed"], scene.recorded, scene.driver.drained) == (False, [], set())
 
 
-def test_failure_of_others_during_the_hand_over_keeps_the_member_running(scene: Scene) -> None:
+def test_member_does_not_enter_maintenance_if_others_fail_during_the_hand_over(scene: Scene) -> None:
     async def both() -> dict[str, Any]:
         asyncio.get_running_loop().call_later(1, scene.driver.down.update, {D, E})
         return await scene.call(A, True)
@@ -181,14 +181,14 @@ def test_failure_of_others_during_the_hand_over_keeps_the_member_running(scene: 
     assert (scene.recorded, scene.driver.drained) == ([], set())
 
 
-def test_interruption_finishes_the_hand_over_and_keeps_the_record(scene: Scene) -> None:
+def test_interrupted_run_finishes_the_hand_over_and_keeps_the_maintenance_record(scene: Scene) -> None:
     with pytest.raises(TimeoutError):
         virtual_time.run(asyncio.wait_for(scene.call(A, True), 1))
     assert (scene.recorded, scene.driver.drained) == ([A], {A})
     assert not scene.begin(A)["changed"]
 
 
-def test_of_two_concurrent_calls_only_one_member_enters_maintenance(scene: Scene) -> None:
+def test_only_one_of_two_concurrent_calls_puts_its_member_into_maintenance(scene: Scene) -> None:
     async def both() -> Any:
         return await asyncio.gather(scene.call(A, True), scene.call(B, True, force=True))
 
@@ -248,7 +248,7 @@ def test_failed_discovery_changes_nothing(scene: Scene, monkeypatch: pytest.Monk
     assert not scene.recorded
 
 
-def test_converge_changes_nothing_in_a_table_until_the_record_expires(scene: Scene) -> None:
+def test_converge_changes_no_member_until_the_maintenance_record_expires(scene: Scene) -> None:
     scene.begin(A, expires_after=600)
     scene.driver.down, scene.listed = {E}, NAMES[:4]
     assert refusals(scene.converge()) == {E: "maintenance"}
@@ -275,7 +275,7 @@ def test_absence_is_counted_only_after_the_maintenance(tmp_path: Path) -> None:
     assert pruned(after_minutes(1)) == [A]
 
 
-def test_converge_of_a_mesh_keeps_only_the_node_in_maintenance(tmp_path: Path) -> None:
+def test_mesh_node_in_maintenance_is_kept_while_other_unlisted_nodes_are_pruned(tmp_path: Path) -> None:
     cluster = Cluster(NAMES)
     scene = Scene(tmp_path, SimulatedDriver(cluster), cluster, max_prune="1")
     scene.begin(A)
@@ -284,7 +284,7 @@ def test_converge_of_a_mesh_keeps_only_the_node_in_maintenance(tmp_path: Path) -
     assert (pruned(result), refusals(result)) == ([E], {A: "maintenance"})
 
 
-def test_node_of_a_mesh_is_connected_again_and_nothing_is_pruned(tmp_path: Path) -> None:
+def test_ending_maintenance_reconnects_a_mesh_node_and_prunes_nothing(tmp_path: Path) -> None:
     cluster = Cluster(NAMES)
     scene = Scene(tmp_path, SimulatedDriver(cluster), cluster)
     scene.begin("a")
@@ -296,7 +296,7 @@ def test_node_of_a_mesh_is_connected_again_and_nothing_is_pruned(tmp_path: Path)
     assert cluster.peers(A) == {B, C, D, E}
 
 
-def test_node_that_the_source_dropped_is_awaited_under_the_name_given(tmp_path: Path) -> None:
+def test_ending_maintenance_waits_until_the_source_lists_the_node_again(tmp_path: Path) -> None:
     async def both() -> dict[str, Any]:
         asyncio.get_running_loop().call_later(10, setattr, scene, "listed", NAMES)
         return await scene.call("a", False)
@@ -309,7 +309,7 @@ def test_node_that_the_source_dropped_is_awaited_under_the_name_given(tmp_path: 
     assert virtual_time.run(both())["operations"] == ["connect", "clear"]
 
 
-def test_pause_keeps_a_node_from_being_connected_and_is_named(tmp_path: Path) -> None:
+def test_pause_blocks_the_reconnect_after_maintenance_and_is_reported(tmp_path: Path) -> None:
     cluster = Cluster(NAMES[1:], [A])
     scene = Scene(tmp_path, SimulatedDriver(cluster), cluster)
     scene.runs.topology = replace(scene.runs.topology, paused_until=2e9)

@@ -118,7 +118,7 @@ def test_node_connected_twice_in_a_run_has_one_joined_event(run) -> None:
     assert events(result) == [("joined", name(3))]
 
 
-def test_prune_confirmed_during_the_run_gives_left_and_no_refusal(run) -> None:
+def test_prune_confirmed_during_the_run_gives_a_left_event_and_no_refusal(run) -> None:
     result = run(SimulatedDriver(Cluster(names(1, 2, 3, 4, 5))), [*GONE, *GONE])
     assert events(result) == [("left", name(5))]
 

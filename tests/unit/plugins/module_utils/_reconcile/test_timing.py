@@ -20,7 +20,7 @@ def watches(strategy: str, watch: Any, duration: float = 0.0) -> bool:
 
 
 @pytest.mark.parametrize("strategy", NAMES)
-def test_auto_watches_where_the_source_can_be_watched(strategy: str) -> None:
+def test_watch_auto_enables_watching_only_if_the_source_supports_it(strategy: str) -> None:
     assert watches(strategy, "auto") is (strategy == "kubernetes")
     assert watches(strategy, "no") is watches(strategy, False) is False
 

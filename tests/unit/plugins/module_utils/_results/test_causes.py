@@ -20,7 +20,7 @@ def test_problem_of_a_single_node_keeps_its_name() -> None:
     assert group_by_cause({"app@10.0.0.9": "no epmd on 10.0.0.9"}) == [(("app@10.0.0.9",), "no epmd on 10.0.0.9")]
 
 
-def test_different_causes_stay_apart() -> None:
+def test_problems_with_different_causes_are_not_grouped() -> None:
     assert group_by_cause({"web2": "refused", "web1": "timed out", "web3": "refused"}) == [
         (("web1",), "timed out"),
         (("web2", "web3"), "refused"),

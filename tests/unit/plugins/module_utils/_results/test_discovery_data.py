@@ -44,7 +44,7 @@ def test_empty_optional_keys_are_omitted() -> None:
     assert set(discovery_to_result(Discovery.complete(NODES))) == {"nodes", "status", "reasons"}
 
 
-def test_still_running_is_sorted() -> None:
+def test_still_running_nodes_are_sorted_in_the_result() -> None:
     listing = discovery_to_result(replace(Discovery.complete([]), still_running=frozenset("cab")))
     assert listing["still_running"] == ["a", "b", "c"]
 

@@ -42,7 +42,7 @@ def test_outdated_index_never_allows_a_prune(tmp_path):
         assert refusals(chat.inspect(FOUR)) == {name(5): "claimed"}
 
 
-def test_state_file_that_is_just_being_created_claims_nothing(tmp_path, monkeypatch):
+def test_state_file_that_another_topology_is_still_creating_does_not_block_a_prune(tmp_path, monkeypatch):
     chat, web = (Runs(tmp_path, Cluster(FIVE), topology=topology) for topology in ("chat", "web"))
     web.inspect(FOUR)
 

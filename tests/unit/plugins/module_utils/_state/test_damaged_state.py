@@ -44,7 +44,7 @@ def runs(tmp_path: Path) -> Runs:
     return runs
 
 
-def test_intact_state_prunes_at_the_next_poll(runs: Runs) -> None:
+def test_absent_member_is_pruned_at_the_next_poll_if_the_state_file_is_intact(runs: Runs) -> None:
     assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
 
 

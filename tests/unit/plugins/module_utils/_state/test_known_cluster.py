@@ -72,7 +72,7 @@ def test_cluster_without_an_id_stays_known_if_runs_shrink_it_to_one_node(tmp_pat
     assert bool(identity(tmp_path).mismatch(table("a"))) == is_new
 
 
-def test_only_a_real_run_with_consent_replaces_the_known_cluster(tmp_path: Path) -> None:
+def test_known_cluster_is_replaced_only_with_allow_new_cluster_and_outside_check_mode(tmp_path: Path) -> None:
     old, new = table("abc", "one"), table("de", "two")
     identity(tmp_path).record(old, may_replace=True)
     assert not identity(tmp_path, allow_new_cluster=True).mismatch(new)

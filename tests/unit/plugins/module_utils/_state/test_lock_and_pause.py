@@ -143,7 +143,7 @@ def test_paused_run_reports_but_changes_nothing(runs: Runs) -> None:
     assert runs.converge(names(1, 2, 3))["connected"]
 
 
-def test_later_of_two_pauses_applies(tmp_path: Path) -> None:
+def test_pause_that_ends_later_applies_if_two_are_set(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(names(1, 2), names(3)), paused_until="2027-01-15T10:00:00Z")
     assert "2027-01-15 10:00 UTC" in str(runs.converge(names(1, 2, 3))["memory"]["paused"])
     runs.open_state().pause.set(Pause(runs.clock.now.wall + 3600))

@@ -130,7 +130,7 @@ def events(result: Mapping[str, Any]) -> list[tuple[str, str]]:
     return [(event["event"], event["node"]) for event in result["events"] if event["node"]]
 
 
-def test_pruned_node_that_returns_gives_came_back_instead_of_left(tmp_path: Path) -> None:
+def test_pruned_node_that_returns_gives_a_came_back_event_instead_of_a_left_event(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE))
     assert events(runs.converge(names(1, 2, 3, 4))) == [("left", name(5))]
     for _run in range(2):

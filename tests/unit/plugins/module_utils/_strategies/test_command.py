@@ -31,7 +31,7 @@ def test_output_is_read_like_a_static_list() -> None:
     ]
 
 
-def test_empty_list_is_complete() -> None:
+def test_command_that_prints_an_empty_list_gives_a_complete_discovery() -> None:
     assert discovered("echo", "[]") == Discovery.complete([])
 
 

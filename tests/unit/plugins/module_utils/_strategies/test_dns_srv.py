@@ -49,7 +49,7 @@ def test_preferred_record_of_a_target_supplies_the_attributes() -> None:
 FIVE = [f"1 1 {20000 + number} web.node.dc1.consul." for number in range(5)]
 
 
-def test_several_ports_of_a_target_are_several_instances() -> None:
+def test_several_ports_on_one_target_are_reported_as_a_name_collision() -> None:
     """Consul 1.19 and newer returns such records for services that have no address of their own."""
     given = answer(*FIVE, addresses={"web.node.dc1.consul.": [f"10.0.0.{number}" for number in range(1, 6)]})
     nodes, left_out = dns_srv.nodes_from_srv_records("app", given)
@@ -67,7 +67,9 @@ def test_several_ports_of_a_target_are_several_instances() -> None:
         (["10.0.0.1", "0.0.0.0"], ""),
     ],
 )
-def test_several_addresses_of_a_target_in_one_family_are_several_instances(addresses: list[str], what: str) -> None:
+def test_several_addresses_of_one_family_on_a_target_are_reported_as_a_name_collision(
+    addresses: list[str], what: str
+) -> None:
     """One pod or host has at most one address per family."""
     for several_ports in (False, True):
         given = answer("0 0 1 a.test.", addresses={"a.test.": addresses})
@@ -94,7 +96,7 @@ def test_unusable_additional_addresses_are_ignored() -> None:
     assert ([node.address for node in nodes], left_out) == (["a.test"], [])
 
 
-def test_single_root_target_means_no_nodes() -> None:
+def test_single_srv_record_with_a_dot_as_target_gives_no_nodes() -> None:
     assert dns_srv.nodes_from_srv_records("app", answer("0 0 0 .")) == ([], [])
 
 

@@ -215,7 +215,7 @@ def assert_parsed_or_rejected(packet: bytes) -> None:
 @settings(deadline=None)
 @given(st.binary(max_size=MAX_BYTES + 1))
 @example(CAPTURED)
-def test_any_bytes_name_a_node_or_are_unreadable(data: bytes) -> None:
+def test_arbitrary_bytes_are_parsed_as_a_heartbeat_or_rejected(data: bytes) -> None:
     assert_parsed_or_rejected(data)
     assert_parsed_or_rejected(PRELUDE + data)
     assert_parsed_or_rejected(PRELUDE + b"\x83" + data)
@@ -226,7 +226,7 @@ def test_any_bytes_name_a_node_or_are_unreadable(data: bytes) -> None:
 
 @settings(deadline=None)
 @given(st.data())
-def test_a_damaged_heartbeat_names_a_node_or_is_unreadable(data: st.DataObject) -> None:
+def test_damaged_heartbeat_is_parsed_or_rejected(data: st.DataObject) -> None:
     for whole in (CAPTURED, encrypted(CAPTURED)):
         damaged = bytearray(whole)
         for _hit in range(data.draw(st.integers(1, 4))):

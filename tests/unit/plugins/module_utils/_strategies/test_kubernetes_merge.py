@@ -66,7 +66,7 @@ class TestAddressReusedByNewPod:
         assert [(node.state, node.attributes["pod_name"]) for node in found] == [("not_ready", "new")]
         assert problems == []
 
-    def test_two_terminating_pods_are_not_a_problem(self) -> None:
+    def test_two_terminating_pods_with_one_address_are_not_reported_as_a_conflict(self) -> None:
         found, problems = in_each_order(one("10.0.0.1", "a", **TERMINATING), one("10.0.0.1", "b", **TERMINATING))
         assert ([node.state for node in found], problems) == (["terminating"], [])
 
@@ -137,14 +137,14 @@ def test_pod_with_two_ipv4_addresses_keeps_both_and_is_reported() -> None:
 class TestEndpointWithoutHostname:
     """Most charts have a headless Service and a ClusterIP Service with the same labels."""
 
-    def test_pod_is_named_by_another_slice(self) -> None:
+    def test_pod_hostname_is_taken_from_another_slice(self) -> None:
         headless = endpoint_slice("a", [one("10.0.0.1", "chat-0", hostname="chat-0")], namespace=NS, service="chat")
         other = endpoint_slice("b", [one("10.0.0.1", "chat-0")], namespace=NS, service="chat-http")
         found, problems = read("endpoint_slices", headless, other, mode="hostname")
         assert [node.name for node in found] == ["app@chat-0.chat.prod.svc.cluster.local"]
         assert problems == []
 
-    def test_pod_is_named_by_another_endpoints_object(self) -> None:
+    def test_pod_hostname_is_taken_from_another_endpoints_object(self) -> None:
         headless = endpoints("chat", [address("10.0.0.1", "chat-0", namespace=NS, hostname="chat-0")], namespace=NS)
         other = endpoints("chat-http", [address("10.0.0.1", "chat-0", namespace=NS)], namespace=NS)
         assert read("endpoints", headless, other, mode="hostname")[1] == []
@@ -152,7 +152,7 @@ class TestEndpointWithoutHostname:
     def test_endpoint_without_pod_is_matched_by_address(self) -> None:
         assert in_each_order(one("10.0.0.1", hostname="a"), one("10.0.0.1"), mode="hostname")[1] == []
 
-    def test_pod_that_no_object_names_is_reported(self) -> None:
+    def test_pod_without_a_hostname_in_any_object_is_reported(self) -> None:
         found, problems = in_each_order(
             one("10.0.0.1", "chat-0", hostname="chat-0"), one("10.0.0.2", "chat-1"), mode="hostname"
         )
@@ -293,7 +293,7 @@ class TestBasenameFromLabel:
             [f"label 'example.com/role' (config.node_basename_label) {why}: prod/a"],
         )
 
-    def test_label_on_one_of_two_services_is_enough(self) -> None:
+    def test_basename_label_is_needed_on_only_one_of_two_services(self) -> None:
         slices = [self._slice("api", "api", 1), self._slice("http", None, 1)]
         found, problems = read("endpoint_slices", *slices, **self.LABEL)
         assert ([node.name for node in found], problems) == (["api@10.0.0.1"], [])

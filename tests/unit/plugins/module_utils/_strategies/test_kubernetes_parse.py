@@ -82,14 +82,14 @@ class TestPodWithoutAddress:
     """A StatefulSet pod that waits for a Node, volume or image keeps its name and its data."""
 
     @pytest.mark.parametrize(("terminating", "state"), [(False, "not_ready"), (True, "terminating")])
-    def test_pod_is_a_node_in_hostname_mode(self, terminating: bool, state: str) -> None:
+    def test_pending_pod_without_an_address_is_a_node_in_hostname_mode(self, terminating: bool, state: str) -> None:
         one = pod("a-0", hostname="a-0", namespace=NS, phase="Pending", ready=False, terminating=terminating)
         found, problems = nodes("pods", one, mode="hostname", service_name="a")
         assert [node[:3] for node in found] == [("app@a-0.a.prod.svc.cluster.local", None, state)]
         assert problems == []
 
     @pytest.mark.parametrize("mode", ["ip", "dns"])
-    def test_pod_is_skipped_if_its_name_needs_the_address(self, mode: str) -> None:
+    def test_pending_pod_is_skipped_if_its_node_name_needs_an_address(self, mode: str) -> None:
         one = pod("a-0", hostname="a-0", namespace=NS, phase="Pending", ready=False)
         assert nodes("pods", one, mode=mode, service_name="a") == ([], [])
 
@@ -140,7 +140,7 @@ def test_dual_stack_target_that_is_not_a_pod_is_one_node() -> None:
     assert [(node.name, node.attributes["pod_name"]) for node in found] == [("app@10.0.0.1", None)]
 
 
-def test_only_truncated_over_capacity_is_partial() -> None:
+def test_over_capacity_annotation_makes_the_discovery_partial_only_if_truncated() -> None:
     for value, count in (("warning", 0), ("truncated", 1)):
         one = endpoints("a", namespace=NS, annotations={"endpoints.kubernetes.io/over-capacity": value})
         assert len(nodes("endpoints", one)[1]) == count
@@ -149,7 +149,7 @@ def test_only_truncated_over_capacity_is_partial() -> None:
     assert len(nodes("endpoint_slices", mirrored)[1]) == 1
 
 
-def test_reasons_are_counted_not_repeated() -> None:
+def test_problem_shared_by_many_pods_is_reported_once_with_a_count() -> None:
     one = endpoint_slice("a", [endpoint(f"10.0.0.{n}", f"a-{n}", namespace=NS) for n in range(50)], namespace=NS)
     found, problems = nodes("endpoint_slices", one, mode="hostname", service_name="chat")
     assert found == []
@@ -205,7 +205,7 @@ def damaged(draw: st.DrawFn, value: Any) -> Any:
 @pytest.mark.parametrize("mode", ["ip", "dns", "hostname"])
 @settings(max_examples=2 * settings().max_examples)
 @given(data=st.data())
-def test_no_payload_breaks_the_parser(lookup: str, mode: str, data: st.DataObject) -> None:
+def test_damaged_kubernetes_object_never_crashes_the_parser(lookup: str, mode: str, data: st.DataObject) -> None:
     item = data.draw(damaged(VALID_OBJECTS[lookup]))
     for node in nodes(lookup, item, mode=mode, service_name="chat")[0]:
         assert node.name.startswith("app@")

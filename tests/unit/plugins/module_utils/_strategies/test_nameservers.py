@@ -32,7 +32,7 @@ def specs(entries: Sequence[str] | None, attempt: int = 0) -> list[str]:
         ("fe80::1%eth0", "[fe80::1%eth0]:53"),
     ],
 )
-def test_an_entry_is_an_address_and_may_have_a_port(entry: str, spec: str) -> None:
+def test_nameserver_entry_is_parsed_as_an_address_with_an_optional_port(entry: str, spec: str) -> None:
     assert specs([entry]) == [spec]
 
 

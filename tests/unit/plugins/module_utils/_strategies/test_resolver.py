@@ -62,7 +62,7 @@ def addresses(answer: object) -> list[str]:
     return sorted(answer.records)
 
 
-def test_records_are_an_answer() -> None:
+def test_address_records_in_a_response_are_returned() -> None:
     given = response("app.example.test A 10.0.0.1", "app.example.test A 10.0.0.2")
     assert addresses(interpret(given)) == ["10.0.0.1", "10.0.0.2"]
 
@@ -101,7 +101,9 @@ def test_records_of_another_name_are_ignored() -> None:
     ],
     ids=["authoritative", "recursive", "SOA"],
 )
-def test_empty_response_from_a_competent_server_is_a_valid_empty_answer(given: dns.message.QueryMessage) -> None:
+def test_empty_response_from_an_authoritative_or_recursive_server_is_a_valid_empty_answer(
+    given: dns.message.QueryMessage,
+) -> None:
     assert records(given).records == ()
 
 

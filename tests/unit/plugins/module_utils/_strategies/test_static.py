@@ -47,7 +47,7 @@ def test_null_keys_are_treated_as_unset() -> None:
     assert read([entry]).nodes == (Node("app@a", "a"),)
 
 
-def test_an_empty_list_is_complete() -> None:
+def test_empty_static_list_gives_a_complete_discovery() -> None:
     assert read([]) == Discovery.complete([])
 
 

@@ -70,7 +70,7 @@ def test_check_line_is_printable_and_bounded() -> None:
         ({"status": "partial", "reasons": ["no address"]}, "Cause: the discovery is partial: no address."),
     ],
 )
-def test_line_names_the_nodes_at_fault(given, expected) -> None:
+def test_check_line_names_the_nodes_that_have_problems(given, expected) -> None:
     found = with_verdict("not_whole", **given)
     assert format_check_line(found).endswith(expected)
     assert not list(omitted_findings(found, format_check_line(found)))

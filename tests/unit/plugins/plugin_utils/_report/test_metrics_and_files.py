@@ -25,7 +25,7 @@ def samples(*readings):
     return {key.removeprefix("selfheal_cluster_"): value for key, value in (line.rsplit(" ", 1) for line in lines)}
 
 
-def test_metrics_of_a_split_cluster() -> None:
+def test_split_cluster_gives_the_expected_metrics() -> None:
     plan = [{"action": "connect", "node": name, "observer": NAMES[0], "reason": "island"} for name in NAMES[3:]]
     refused = [{"action": "prune", "node": "x", "reason": "max_prune"}]
     given = result([NAMES[:3], NAMES[3:]], plan=plan, refused=refused)
@@ -49,7 +49,7 @@ def test_metrics_of_a_split_cluster() -> None:
     }
 
 
-def test_metrics_from_the_state_directory() -> None:
+def test_metrics_include_the_pause_and_absences_from_the_state_directory() -> None:
     memory = {"missing": {"x": "2026-11-22T14:02:07Z"}, "paused": None, "changed": "2026-11-22T14:00:00Z"}
     found = samples(parse_result("chat", result([NAMES], memory=memory)))
     assert found['paused{topology="chat"}'] == "0"

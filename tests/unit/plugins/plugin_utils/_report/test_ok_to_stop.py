@@ -17,7 +17,7 @@ STOPS = {"kv1": BLOCKED, "kv2": BLOCKED, "kv3": {"ok": True, "maintenance_until"
 KV = parse_result("kv", table_result([member(1), member(2), member(3)], ok_to_stop=STOPS))
 
 
-def test_member_list_has_a_column_and_the_maintenance_a_line() -> None:
+def test_status_table_has_a_may_stop_column_and_a_maintenance_line() -> None:
     lines = [line.text for line in table([KV])]
     at = lines[1].index("MAY STOP")
     assert [line[at:] for line in lines[2:5]] == ["no: maintenance", "no: maintenance", "yes"]

@@ -364,7 +364,7 @@ def test_island_colours_differ_from_each_other_and_from_link_states(colours) -> 
         (("runs", "silent", "silent"), "bad", "the quorum is lost"),
     ],
 )
-def test_member_table_has_members_and_a_gauge_instead_of_a_mesh(states, level, outlook) -> None:
+def test_page_shows_members_and_a_gauge_instead_of_a_mesh_for_a_member_table(states, level, outlook) -> None:
     members = [member(number, state) for number, state in enumerate(states, start=1)]
     html = render_page(
         [parse_result("kv", table_result([*members, member(4, "unstarted", role="learner")]))], "kv", TIME

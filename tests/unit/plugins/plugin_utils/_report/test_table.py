@@ -23,7 +23,7 @@ def lines(*readings, **options):
     return [line.text for line in table(readings, **options)]
 
 
-def test_a_healthy_topology_is_one_row() -> None:
+def test_healthy_topology_is_shown_as_one_table_row() -> None:
     assert lines(parse_result("chat", result([NAMES]))) == [
         "TOPOLOGY  VERDICT  NODES  ISLANDS  UNREACHABLE  REFUSED  DONE",
         "chat      whole      4/4        1            0        0  -",
