@@ -138,7 +138,7 @@ def test_two_dead_members_of_five_are_removed_one_at_a_time() -> None:
         assert result["verdict"] == "whole"
 
 
-def test_running_member_is_removed_only_by_policy_and_after_the_dead_one() -> None:
+def test_running_member_is_removed_only_if_the_policy_allows_and_after_the_dead_member() -> None:
     with etcds(5) as members:
         *staying, live, dead = members
         assert refusals(heal([*staying, dead])) == {live.name: "prune_live"}
@@ -174,7 +174,7 @@ def test_without_a_quorum_nothing_is_removed() -> None:
         assert heal(members)["verdict"] == "whole"
 
 
-def test_unstarted_member_of_another_tool_is_kept() -> None:
+def test_unstarted_member_added_by_another_tool_is_kept() -> None:
     with etcds(3) as members:
         foreign = members.newcomer()
         members[0].wait_for_changes()
@@ -183,7 +183,7 @@ def test_unstarted_member_of_another_tool_is_kept() -> None:
         assert (result["changed"], refusals(result)) == (False, {foreign.address: "unstarted"})
 
 
-def test_own_learner_is_removed_if_it_is_unlisted_before_it_starts() -> None:
+def test_learner_added_by_a_run_is_removed_if_it_is_unlisted_before_it_starts() -> None:
     with etcds(3) as members:
         newcomer = members.newcomer()
         assert refusals(heal([*members, newcomer])) == {newcomer.name: "awaiting_start"}
@@ -325,7 +325,7 @@ def _denial(nodes: Sequence[Member], driver_config: dict[str, str]) -> str:
     return warnings(result)
 
 
-def test_wiped_member_is_added_again_once_its_id_is_in_lost() -> None:
+def test_wiped_member_is_added_again_once_its_id_is_in_the_lost_option() -> None:
     """With the default policy, the member has to be absent for ten minutes."""
     clock = Clock()
     with etcds(3) as members:

@@ -88,7 +88,7 @@ class DemandsLogin(HttpService):
         handler.answer(400, b'{"code": 3, "message": "etcdserver: user name is empty"}', "application/json")
 
 
-def test_password_is_sent_to_a_hinted_port_only_if_etcd_serves_it() -> None:
+def test_password_is_sent_to_an_unconfirmed_port_only_if_etcd_listens_there() -> None:
     with etcds(1, ports=[2479]) as members, running(DemandsLogin()) as other:
         members.enable_authentication(PASSWORD)
         # Beside an address, the port in a name is only a hint.
@@ -101,7 +101,7 @@ def test_password_is_sent_to_a_hinted_port_only_if_etcd_serves_it() -> None:
         assert [(path, "Authorization" in headers) for path, headers in other.requests] == [("/metrics", False)]
 
 
-def test_gateway_that_is_off_is_reported_with_its_setting(tmp_path: Path) -> None:
+def test_disabled_grpc_gateway_is_reported_with_the_setting_that_enables_it(tmp_path: Path) -> None:
     with etcds(0) as members:
         member = members.newcomer()
         settings = {
@@ -137,7 +137,7 @@ def _grpc_port(address: str) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("is_in_list", [False, True], ids=["client_port", "port in the list"])
-def test_new_member_gets_a_separate_http_port_as_the_others_have(is_in_list: bool) -> None:
+def test_new_member_gets_a_separate_http_port_if_existing_members_have_one(is_in_list: bool) -> None:
     """etcd has ``--listen-client-http-urls`` from 3.4.25 on. With an older one, the test serves the gRPC port."""
     usage = subprocess.run(["etcd", "--help"], capture_output=True, text=True, check=False)
     has_option = "listen-client-http-urls" in usage.stdout + usage.stderr

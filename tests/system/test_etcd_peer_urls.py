@@ -121,7 +121,7 @@ def test_member_on_a_separate_peer_network_needs_its_peer_address() -> None:
         assert heal([first, second])["table"]["tolerance"] == 1
 
 
-def test_stale_peer_url_is_not_whole_and_is_updated_on_request() -> None:
+def test_stale_peer_url_is_reported_and_updated_only_on_request() -> None:
     with etcds(3) as members:
         moved = next(member for member in members if not member.leads())
         number, registered = moved.id, peer_urls(members[0])
@@ -168,7 +168,7 @@ def test_learner_that_is_cut_off_is_reported_and_not_promoted() -> None:
         wait_until(lambda: heal(members.made)["verdict"] == "whole", 30, "the promotion")
 
 
-def test_voter_that_is_cut_off_is_not_whole() -> None:
+def test_cluster_is_not_whole_while_a_voter_is_cut_off_from_its_peers() -> None:
     with routed(3) as network, etcds(3, addresses=network.addresses, configure=network.configure) as members:
         follower = next(member for member in members if not member.leads())
         with network.isolated(follower):

@@ -14,7 +14,7 @@ from tests.harness.etcd_runs import LIVE, heal, operations, refusals, start_opti
 pytestmark = pytest.mark.long
 
 
-def test_running_learner_that_is_unlisted_makes_way_for_another_node() -> None:
+def test_unlisted_running_learner_is_removed_so_that_another_node_can_be_added() -> None:
     with etcds(1) as members:
         learner, other = members.newcomer(), members.newcomer()
         learner.start_with(start_options(heal([*members, learner])))
@@ -26,7 +26,7 @@ def test_running_learner_that_is_unlisted_makes_way_for_another_node() -> None:
         assert refusals(result) == {other.name: "awaiting_start"}
 
 
-def test_dead_member_is_replaced_while_a_running_one_is_unlisted_too() -> None:
+def test_dead_member_is_replaced_while_a_running_member_is_also_unlisted() -> None:
     with etcds(3) as members:
         staying, unlisted, dead = sorted(members, key=lambda member: not member.leads())
         dead.kill()
@@ -46,7 +46,7 @@ def test_dead_member_is_replaced_while_a_running_one_is_unlisted_too() -> None:
         assert ([one["node"] for one in result["pruned"]], result["verdict"]) == ([unlisted.name], "whole")
 
 
-def test_wiped_member_is_reported_with_its_id_and_the_option() -> None:
+def test_wiped_member_is_reported_with_its_id_and_the_lost_option() -> None:
     with etcds(3) as members:
         wiped = next(member for member in members if not member.leads())
         advice = f"add {wiped.id} to driver_config.lost"
@@ -65,7 +65,7 @@ def test_wiped_member_is_reported_with_its_id_and_the_option() -> None:
 
 
 @pytest.mark.parametrize("is_learner", [True, False], ids=["learner", "voter"])
-def test_half_added_member_is_removed_once_its_id_is_in_lost(is_learner: bool) -> None:
+def test_member_that_never_started_is_removed_once_its_id_is_in_the_lost_option(is_learner: bool) -> None:
     with etcds(1 if is_learner else 2) as members:
         members[0].wait_for_changes()
         added = members[0].call("cluster/member/add", peerURLs=[members.newcomer().peer_url], isLearner=is_learner)

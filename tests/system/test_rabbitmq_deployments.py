@@ -157,7 +157,7 @@ class TestClusterWithQueues:
         ],
         ids=["global parameter", "user limit", "virtual host tags", "virtual host limit", "queue of another type"],
     )
-    def test_node_with_a_definition_of_its_own_is_refused(
+    def test_node_with_a_definition_that_the_cluster_lacks_is_not_joined(
         self, nodes: list[Rabbit], tmp_path: Path, create: str, delete: str, named: str
     ) -> None:
         newcomer = nodes[3]
@@ -169,7 +169,7 @@ class TestClusterWithQueues:
         assert [link["node"] for link in heal(nodes, tmp_path, check=True)["connected"]] == [newcomer.name]
 
     @pytest.mark.parametrize("queue", QUEUES)
-    def test_node_with_a_message_in_a_queue_of_the_cluster_is_refused(
+    def test_node_that_holds_a_message_is_not_joined_even_if_the_cluster_has_the_same_queue(
         self, nodes: list[Rabbit], tmp_path: Path, queue: str
     ) -> None:
         newcomer = nodes[3]
@@ -182,7 +182,7 @@ class TestClusterWithQueues:
         assert (result["changed"], refusals(result)) == (False, {newcomer.name: "data"}), warnings(result)
         assert f"{queue} in /" in warnings(result)
 
-    def test_node_with_empty_queues_of_the_cluster_joins_through_its_own_port(
+    def test_node_whose_empty_queues_exist_in_the_cluster_joins_on_a_custom_port(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
         newcomer = nodes[3]
@@ -211,7 +211,9 @@ class TestClusterWithQueues:
         wait_until_whole(nodes, tmp_path)
 
     @pytest.mark.parametrize("is_listed", [True, False], ids=["listed", "unlisted"])
-    def test_frozen_member_costs_a_run_one_timeout(self, nodes: list[Rabbit], tmp_path: Path, is_listed: bool) -> None:
+    def test_frozen_member_delays_the_run_by_only_one_timeout(
+        self, nodes: list[Rabbit], tmp_path: Path, is_listed: bool
+    ) -> None:
         # The oldest member alone has some Mnesia tables. With Khepri it leads, and an election would add to the time.
         frozen, timeout = nodes[0 if nodes[0].keeps_mnesia() else 2], 5
         listed = [node for node in nodes if is_listed or node is not frozen]
@@ -224,7 +226,7 @@ class TestClusterWithQueues:
         assert timeout * 0.9 < result["timings"]["total"] < timeout * 1.9, result["timings"]
         wait_until_whole(nodes, tmp_path)
 
-    def test_silent_partition_is_noticed_before_the_net_tick(self, nodes: list[Rabbit], tmp_path: Path) -> None:
+    def test_partition_is_detected_before_the_net_tick_timeout(self, nodes: list[Rabbit], tmp_path: Path) -> None:
         options = {"driver_config": {"timeout": 3}}
         with ExitStack() as partition:
             partition.enter_context(nodes[3].deaf())
@@ -238,7 +240,7 @@ class TestClusterWithQueues:
         assert (all_cut_off["verdict"], all_cut_off["unreachable_nodes"]) == ("no_quorum", {}), warnings(all_cut_off)
         wait_until_whole(nodes, tmp_path)
 
-    def test_node_forgotten_behind_a_partition_is_named_and_is_not_the_cluster(
+    def test_node_removed_during_a_partition_is_reported_as_a_separate_cluster(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
         stale = nodes[2]
@@ -266,7 +268,7 @@ class TestClusterWithQueues:
         )
         stale.kill()
 
-    def test_replica_on_a_forgotten_node_is_named_and_is_removed_before_growing(
+    def test_replica_on_a_removed_node_is_reported_and_deleted_before_replicas_are_added(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
         forgotten = nodes[2]
@@ -283,7 +285,7 @@ class TestClusterWithQueues:
         assert nodes[0].replicas("orders") == nodes[0].replicas("log") == names(members)
         assert not heal(members, tmp_path, **GROW)["changed"]
 
-    def test_forgotten_node_joins_after_it_starts_with_an_empty_data_directory(
+    def test_removed_node_rejoins_after_it_starts_with_an_empty_data_directory(
         self, nodes: list[Rabbit], stack: ExitStack, tmp_path: Path
     ) -> None:
         nodes[2] = without_disk(nodes[2], stack)
@@ -359,7 +361,7 @@ class TestTwoOfThreeServersReplaced:
         assert heal([first], state)["verdict"] == "not_whole"
         assert first.members() == {first.name}
 
-    def test_survivor_without_a_majority_is_explained_without_advice_to_reset(
+    def test_surviving_member_without_a_majority_is_reported_without_advice_to_reset(
         self, nodes: list[Rabbit], tmp_path: Path
     ) -> None:
         """Mnesia pauses the survivor. Khepri ignores pause_minority, and keeps it running without a quorum."""
@@ -384,7 +386,9 @@ class TestTwoOfThreeServersReplaced:
         result = heal(new, state)
         assert (result["verdict"], result["changed"]) == ("whole", False), warnings(result)
 
-    def test_empty_cluster_does_not_outrank_the_survivor(self, nodes: list[Rabbit], tmp_path: Path) -> None:
+    def test_surviving_member_with_data_is_preferred_to_a_new_empty_cluster(
+        self, nodes: list[Rabbit], tmp_path: Path
+    ) -> None:
         *new, survivor = nodes
         # The calls behind the commands under "Most members are gone" in the guide.
         if survivor.keeps_mnesia():

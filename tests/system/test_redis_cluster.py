@@ -51,7 +51,7 @@ def test_dead_primary_is_replaced_after_its_replica_has_taken_over() -> None:
 
 
 @pytest.mark.long
-def test_cluster_is_created_only_on_request_and_never_in_place_of_the_known_one() -> None:
+def test_cluster_is_created_only_on_request_and_does_not_replace_a_known_cluster() -> None:
     with empty_nodes(6) as cluster:
         assert set(refusals(cluster.heal(cluster, replicas=1)).values()) == {"no_cluster"}
         assert set(refusals(cluster.heal(cluster[:5], replicas=1, create=True)).values()) == {"min_nodes"}
@@ -121,7 +121,7 @@ def test_live_replica_leaves_only_after_its_replacement_has_the_data() -> None:
 
 
 @pytest.mark.long
-def test_nodes_with_keys_slots_or_peers_are_never_met() -> None:
+def test_nodes_with_keys_slots_or_peers_are_never_added() -> None:
     with redis_cluster(replicas=0) as cluster:
         with_slots, with_keys, one, other = (cluster.newcomer(cluster_require_full_coverage="no") for _n in range(4))
         with_slots.call("CLUSTER", "ADDSLOTS", 7)

@@ -42,7 +42,7 @@ def guide_acl() -> str:
     return " ".join(rule.split()).replace(">PASSWORD", f">{PASSWORD}")
 
 
-def test_tls_and_the_acl_of_the_guide_suffice_and_mistakes_are_named(tmp_path: Path) -> None:
+def test_documented_tls_and_acl_settings_work_and_wrong_settings_are_reported(tmp_path: Path) -> None:
     authority = CertificateAuthority(tmp_path)
     ca, client = str(authority.certificate), str(authority.issue("controller"))
 
@@ -80,7 +80,7 @@ def test_tls_and_the_acl_of_the_guide_suffice_and_mistakes_are_named(tmp_path: P
         assert [entry for node in cluster for entry in node.call("ACL", "LOG") if entry[3] != "auth"] == []
 
 
-def test_servers_that_are_not_cluster_nodes_are_named() -> None:
+def test_standalone_and_sentinel_servers_are_reported_as_not_cluster_nodes() -> None:
     with redis_cluster(replicas=0) as cluster:
         standalone, address = cluster.newcomer(cluster_enabled="no"), next(cluster.addresses)
         (cluster.home / "sentinel.conf").write_text(f"bind {address}\nport 26379\nlogfile sentinel.log\n")
@@ -103,7 +103,7 @@ def is_listening(address: str, port: int) -> bool:
         return probe.connect_ex((address, port)) == 0
 
 
-def test_ipv6_nodes_on_one_host_with_announced_host_names() -> None:
+def test_cluster_of_ipv6_nodes_that_announce_one_host_name_is_created_and_shrunk() -> None:
     def configure(node: RedisNode) -> None:
         node.address, node.port = "::1", free_port("::1")
         node.options |= {"cluster-port": free_port("::1"), "cluster-announce-hostname": "localhost"}
@@ -118,7 +118,7 @@ def test_ipv6_nodes_on_one_host_with_announced_host_names() -> None:
         assert cluster.missing() == []
 
 
-def test_nodes_that_announce_other_addresses_than_the_source_lists() -> None:
+def test_cluster_is_managed_although_nodes_announce_other_addresses_than_the_source_lists() -> None:
     def configure(node: RedisNode) -> None:
         (outside,) = loopback_addresses(1)
         node.options |= {"bind": f"{node.address} {outside}", "cluster-announce-ip": outside}
@@ -153,7 +153,7 @@ def impostor(address: str, reply: bytes) -> Iterator[str]:
     [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"+OK\r\n" * 3, b":1\r\n" * 3, b"$99\r\nshort", b"*1\r\n" * 5000],
     ids=["silence", "http", "status", "number", "truncated", "nested"],
 )
-def test_garbage_or_silence_makes_a_node_unreachable(reply: bytes) -> None:
+def test_invalid_or_missing_reply_makes_a_node_unreachable(reply: bytes) -> None:
     with empty_nodes(0) as cluster, impostor(next(cluster.addresses), reply) as name:
         result = cluster.heal([name], create=True, timeout=1)
     assert (result["verdict"], list(result["unreachable_nodes"])) == ("no_node_answers", [name])

@@ -56,7 +56,7 @@ def test_replica_takes_over_from_a_primary_that_lost_its_disk() -> None:
         assert (lost.primary_id, cluster.missing()) == (heir.id, [])
 
 
-def test_slots_without_a_copy_are_given_up_only_by_name() -> None:
+def test_slots_without_a_replica_are_given_up_only_if_accept_loss_names_them() -> None:
     with redis_cluster(replicas=0) as cluster:
         lost = cluster[0]
         held = lost.call("DBSIZE")
@@ -73,7 +73,7 @@ def test_slots_without_a_copy_are_given_up_only_by_name() -> None:
         assert (len(lost.slots), len(cluster.missing())) == (5461, held)
 
 
-def test_replica_that_copied_the_empty_node_is_no_copy() -> None:
+def test_replica_that_synced_from_a_wiped_primary_is_not_promoted() -> None:
     with redis_cluster() as cluster:
         lost, replica = cluster[0], cluster[3]
         replica.call("CONFIG", "SET", "cluster-replica-no-failover", "yes")
@@ -86,7 +86,7 @@ def test_replica_that_copied_the_empty_node_is_no_copy() -> None:
         assert replica.primary_id == old
 
 
-def test_pods_that_all_get_new_addresses_meet_again() -> None:
+def test_cluster_is_reconnected_after_all_pods_get_new_addresses() -> None:
     with redis_cluster() as cluster:
 
         def pods() -> list[dict[str, str]]:
