@@ -43,7 +43,7 @@ def test_absolute_benchmark_goal_is_shown_as_reached_or_not_reached() -> None:
     assert "NOT REACHED: at most 1 s" in text(Finding("Work", 1, {"ours": [1.5]}, at_most=1.0))
 
 
-def test_goal_with_an_unmeasured_baseline_is_shown_as_not_compared() -> None:
+def test_benchmark_goal_without_a_measured_baseline_is_shown_as_not_compared() -> None:
     found = Finding("Work", 1, {"ours": [1.5]}, goals={"theirs": 0.5})
     assert text(found).splitlines()[-1].split() == ["theirs", "not", "compared"]
 
@@ -59,7 +59,7 @@ def test_benchmark_results_are_saved_and_loaded_unchanged(tmp_path: Path) -> Non
     assert findings.read(tmp_path / "work.json") == found
 
 
-def test_table_updates_measured_rows_and_keeps_the_others() -> None:
+def test_benchmark_table_updates_measured_rows_and_keeps_the_other_rows() -> None:
     guide = page.GUIDE.read_text()
     assert page.table({}, {}, guide) in guide
     work, baseline = "Converge a large fleet", "a tenth of the topologies"

@@ -122,7 +122,7 @@ def test_next_nameserver_is_queried_after_a_failure(fault: Fault) -> None:
     assert bad.queries
 
 
-def test_reason_lists_the_failure_of_every_nameserver() -> None:
+def test_failure_message_lists_the_error_of_every_nameserver() -> None:
     with faulty_nameserver(faults.rcode("SERVFAIL")) as one, faulty_nameserver(faults.silence) as two:
         config = {"nameservers": [one.spec, two.spec], "types": ["A"], "timeout": MEDIUM_TIMEOUT}
         (reason,) = read(config).reasons

@@ -149,7 +149,7 @@ def test_simulation_prunes_live_members_with_absent_for_zero() -> None:
     assert any(record.changed for record in run(simulation.single_runs(AN_HOUR)))
 
 
-def test_answers_that_differ_within_a_run_connect_their_union() -> None:
+def test_nodes_from_all_differing_dns_answers_of_a_run_are_connected() -> None:
     simulation = Simulation(16, cached=False, absent_for=0, max_prune="100%")
     for number in range(13, 17):
         simulation.driver.cluster.isolate(name(number))

@@ -110,7 +110,7 @@ def test_compose_groups_and_keyed_groups_work(ansible: Ansible, tmp_path: Path) 
     assert without_unsafe_marks(data["_meta"]["hostvars"]["chat.a@h"]["ansible_user"]) == "deploy"
 
 
-def test_strict_error_affects_only_its_topology(ansible: Ansible, tmp_path: Path) -> None:
+def test_compose_error_in_strict_mode_affects_only_its_own_topology(ansible: Ansible, tmp_path: Path) -> None:
     topologies = {"one": static("a@h"), "two": static({"name": "b@h", "attributes": {"zone": "x"}})}
     compose = {"zone": "node_attributes.zone"}
     assert ansible.inventory(write(tmp_path, topologies, compose=compose))["cluster_two"]["hosts"] == ["two.b@h"]
@@ -165,7 +165,7 @@ def test_keyed_groups_accept_numbers_booleans_and_lists(ansible: Ansible, tmp_pa
     assert len(data["cluster_chat"]["hosts"]) == len(values)
 
 
-def test_invalid_keyed_group_skips_no_node(ansible: Ansible, tmp_path: Path) -> None:
+def test_invalid_keyed_group_is_reported_and_all_nodes_are_still_added(ansible: Ansible, tmp_path: Path) -> None:
     """Ansible raises this error even without ``strict``."""
     keyed_groups = [{"key": "node_name", "default_value": "x", "trailing_separator": False}, {"key": "node_state"}]
     run, data = list_inventory(ansible, write(tmp_path, {"chat": static("a@h", "b@h")}, keyed_groups=keyed_groups))

@@ -112,7 +112,7 @@ def test_inventory_cache_is_bypassed_and_a_plugin_warning_makes_the_discovery_pa
     assert "region b is skipped" in found.reasons[0]
 
 
-def test_script_message_empty_file_and_template_are_each_reported(tmp_path: Path) -> None:
+def test_script_stderr_empty_file_and_templated_address_each_make_the_discovery_partial(tmp_path: Path) -> None:
     write_script(tmp_path / "a.sh", f"echo zone b timed out >&2; {InventoryScript.listing(['127.0.0.3'])}")
     files = {"empty": "", "hosts.yml": HOSTS + "    two: {ansible_host: '{{ ip }}', ip: 127.0.0.4}\n"}
     found = discovered(files, "a.sh", *files)

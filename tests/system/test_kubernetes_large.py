@@ -41,7 +41,7 @@ def test_listing_uses_less_memory_than_one_fully_decoded_page() -> None:
         assert _peak(lambda: discovered(server.auth, NAMESPACE, "pods")) < _peak(lambda: json.loads(page))
 
 
-def test_label_named_like_a_dropped_pod_field_is_kept() -> None:
+def test_pod_label_is_kept_even_if_it_has_the_name_of_an_ignored_field() -> None:
     with any_kube_api() as cluster:
         cluster.add_pod("chat-0", "10.1.0.1", labels={"volumes": "chat"})
         found = discover_pods(
@@ -51,7 +51,7 @@ def test_label_named_like_a_dropped_pod_field_is_kept() -> None:
 
 
 @pytest.mark.double("it counts requests")
-def test_next_page_is_prefetched_and_aborted_with_the_list() -> None:
+def test_prefetched_page_request_is_aborted_when_the_listing_fails() -> None:
     with kube_api() as cluster:
         for number in (1, 2):
             cluster.add_pod(f"chat-{number}", f"10.1.0.{number}")

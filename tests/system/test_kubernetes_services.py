@@ -60,7 +60,9 @@ def two_of_three(api: KubeDouble) -> KubeDouble:
 
 class TestNothingIsSelected:
     @pytest.mark.parametrize("lookup", LOOKUPS)
-    def test_selector_for_pod_labels_fails_and_suggests_services(self, api: KubeDouble, lookup: str) -> None:
+    def test_selector_that_matches_pods_but_no_endpoints_fails_and_suggests_service_names(
+        self, api: KubeDouble, lookup: str
+    ) -> None:
         for name in ("chat", "chat-http"):
             api.add_service(name, selector=LABELS)
             api.add_slice(name, [api.endpoint("10.1.0.1", "chat-0")], service=name)
@@ -76,7 +78,7 @@ class TestNothingIsSelected:
         assert "Service 'chat' or 'chat-http', which you can set as config.service_name" in reason
         assert run_discovery(api, lookup=lookup, service_name="chat").names == {"chat@10.1.0.1"}
 
-    def test_no_service_is_suggested_if_the_extra_lists_fail(self, api: KubeDouble) -> None:
+    def test_no_service_is_suggested_if_listing_services_or_pods_fails(self, api: KubeDouble) -> None:
         api.add_service("chat", selector=LABELS)
         api.add_pod("chat-0", "10.1.0.1", labels=LABELS)
         faults: tuple[Callable[[], object], ...] = (
@@ -135,7 +137,9 @@ class TestRunningPodCrossCheck:
     """The cross-check runs only in the polls that confirm a prune."""
 
     @pytest.mark.parametrize("lookup", LOOKUPS)
-    def test_unlisted_running_pod_is_reported_by_node_name(self, two_of_three: KubeDouble, lookup: str) -> None:
+    def test_running_pod_missing_from_the_endpoints_is_reported_by_node_name(
+        self, two_of_three: KubeDouble, lookup: str
+    ) -> None:
         names = {
             "ip": "chat@10.1.0.2",
             "dns": "chat@10-1-0-2.prod.pod.cluster.local",
@@ -167,7 +171,9 @@ class TestRunningPodCrossCheck:
         found = run_discovery(two_of_three, 1)
         assert (found.status, found.still_running) == ("complete", frozenset())
 
-    def test_pending_pod_is_reported_in_hostname_mode(self, two_of_three: KubeDouble) -> None:
+    def test_pending_pod_missing_from_the_endpoints_is_reported_in_hostname_mode(
+        self, two_of_three: KubeDouble
+    ) -> None:
         """A StatefulSet pod that cannot be scheduled keeps its name and its data."""
         waiting: dict[str, Any] = {"phase": "Pending", "podIP": None, "podIPs": [], "conditions": []}
         two_of_three.write("PATCH", "pods", None, "chat-2/status", {"status": waiting})
@@ -210,7 +216,9 @@ class TestRunningPodCrossCheck:
         assert run_discovery(api, 1).still_running == frozenset()
         assert not any(request.path.endswith("/pods") for request in api.requests)
 
-    def test_reported_pod_has_the_basename_from_its_service_label(self, two_of_three: KubeDouble) -> None:
+    def test_pod_missing_from_the_endpoints_gets_its_basename_from_the_service_label(
+        self, two_of_three: KubeDouble
+    ) -> None:
         config = {"node_basename": None, "node_basename_label": "app"}
         found = run_discovery(two_of_three, 1, **config)
         assert (found.names, found.still_running) == ({"chat@10.1.0.0", "chat@10.1.0.1"}, {"chat@10.1.0.2"})

@@ -52,7 +52,7 @@ def await_reconnect(api: KubeDouble, count: int) -> None:
 
 class TestChanges:
     @pytest.mark.parametrize("lookup", ["pods", "endpoints", "endpoint_slices"])
-    def test_change_is_reported_for_each_lookup(self, api: KubeDouble, lookup: str) -> None:
+    def test_watch_reports_changes_to_pods_endpoints_and_endpoint_slices(self, api: KubeDouble, lookup: str) -> None:
         config = {"lookup": lookup, "service_name": "chat"}
         api.add_slice("chat-1", [api.endpoint("10.1.0.1", "a")], service="chat")
         api.add_endpoints("chat", [api.address("10.1.0.1", "a")])
@@ -83,7 +83,7 @@ class TestChanges:
             api.write("PATCH", "pods", None, "a", {"metadata": {"labels": {"app": "other"}}})
             record.await_change()
 
-    def test_changes_are_reported_in_each_namespace(self, api: KubeDouble) -> None:
+    def test_watch_reports_changes_in_each_configured_namespace(self, api: KubeDouble) -> None:
         with watching(params_of(api, namespaces=["prod", "b", "c"])) as record:
             wait_until(lambda: api.watches == 3 and record.changes == 3, WAIT_TIMEOUT, "three watches")
             record.await_change()
@@ -156,7 +156,7 @@ class TestResuming:
             record.await_line("works again")
 
     @pytest.mark.parametrize("fault", ["break_off_watches", "end_watches"])
-    def test_routine_end_of_a_stream_is_not_reported(self, api: KubeDouble, fault: str) -> None:
+    def test_normal_end_of_a_watch_stream_is_not_reported_as_an_error(self, api: KubeDouble, fault: str) -> None:
         with opened(api) as record:
             for count in (2, 3, 4):
                 getattr(api, fault)()

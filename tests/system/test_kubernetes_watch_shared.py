@@ -63,7 +63,7 @@ def test_topologies_can_join_and_leave_a_shared_watch(api: KubeDouble) -> None:
         again.await_change()
 
 
-def test_watch_on_several_labels_notifies_only_full_matches(api: KubeDouble) -> None:
+def test_shared_watch_notifies_a_topology_only_if_all_its_labels_match(api: KubeDouble) -> None:
     name, instance = "app.kubernetes.io/name", "app.kubernetes.io/instance"
     with shared_watches(), ExitStack() as stack:
 

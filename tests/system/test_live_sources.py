@@ -95,7 +95,7 @@ def test_inventory_plugin_lookup_and_module_share_paths_and_vault_passwords(ansi
 
 
 @pytest.mark.long
-def test_cluster_file_that_is_its_own_source_is_refused(ansible: Ansible, tmp_path: Path) -> None:
+def test_cluster_file_cannot_be_its_own_inventory_source(ansible: Ansible, tmp_path: Path) -> None:
     file = cluster_file(tmp_path, ["127.0.0.2"], chat={"strategy": "inventory", "config": {"sources": ["."]}})
     run = ansible.run("ansible-inventory", "--list", "-i", str(file))
     assert run.text.count("a cluster file cannot be a source") == 1

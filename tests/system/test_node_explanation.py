@@ -80,7 +80,7 @@ def test_stopped_node_fails_the_port_phase(scenario: Scenario) -> None:
     assert lines["now"].startswith("start the node")
 
 
-def test_unlisted_member_shows_its_unconfirmed_prune(scenario: Scenario) -> None:
+def test_explanation_of_an_unlisted_member_shows_that_its_prune_is_unconfirmed(scenario: Scenario) -> None:
     lines = _explain(scenario, scenario.nodes[2].name)
     assert lines["discovery"] == "static does not list it"
     assert "unconfirmed" in lines["plan"]
@@ -93,7 +93,7 @@ def test_node_listed_under_another_name_fails_the_handshake_phase(scenario: Scen
 
 
 @pytest.mark.parametrize("callback", ["default", "minimal", "oneline", "stats_json"])
-def test_only_topologies_that_know_the_node_explain_it(
+def test_node_is_explained_only_for_topologies_that_contain_it(
     ansible: Ansible, tmp_path: Path, scenario: Scenario, callback: str
 ) -> None:
     def static(nodes: list[str]) -> dict[str, Any]:

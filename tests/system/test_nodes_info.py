@@ -16,7 +16,7 @@ from tests.harness.dns.nameserver import nameserver
 SECRET = "a-token-nobody-may-see"
 
 
-def test_nodes_are_listed_in_every_state(ansible: Ansible) -> None:
+def test_nodes_info_lists_nodes_regardless_of_their_state(ansible: Ansible) -> None:
     nodes = [
         "a@127.0.0.1",
         {"name": "b@host", "address": "127.0.0.2:4371", "state": "terminating", "attributes": {"x": 1}},

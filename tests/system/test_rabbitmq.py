@@ -30,7 +30,7 @@ from tests.harness.waiting import wait_until
 
 
 @pytest.mark.long
-def test_every_function_that_a_script_calls_exists_or_is_guarded(rabbits: Rabbits) -> None:
+def test_every_function_that_an_erlang_script_calls_exists_or_is_checked_for_first(rabbits: Rabbits) -> None:
     scripts = {name: text for name, text in vars(generated_scripts).items() if re.fullmatch("[A-Z][A-Z_]+", name)}
     with rabbits(1) as (node,):
         # A guard is also false for a module that is not loaded, so evaluate the guards before the checker loads any.

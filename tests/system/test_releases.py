@@ -103,7 +103,7 @@ def test_baseline_run_distinguishes_a_broken_release_from_a_broken_test(
     assert judge(tried, fake_runner(*baseline)) == expected
 
 
-def test_failure_without_a_baseline_is_undecided() -> None:
+def test_release_failure_is_undecided_if_there_is_no_baseline_version() -> None:
     assert judge(ran("a", "d/t.py::b"), None) == Verdict(UNDECIDED, "no other version to compare with: t.py::b", 1)
 
 
@@ -219,7 +219,7 @@ def test_suite_whose_bootstrap_fails_is_not_tested(fake_bin: Path, tmp_path: Pat
     assert not (tmp_path / "place" / "made.json").exists()
 
 
-def test_signatures_are_always_checked(fake_bin: Path, tmp_path: Path) -> None:
+def test_debootstrap_always_checks_package_signatures(fake_bin: Path, tmp_path: Path) -> None:
     program(fake_bin, "debootstrap", 'echo "E: $*"; exit 1')
     with pytest.raises(NotTried, match="--force-check-gpg --keyring="):
         RootFolder("trixie", tmp_path / "place", expired=True).prepare()
@@ -350,7 +350,7 @@ def test_page_shows_a_missing_commit_and_an_expired_package_list() -> None:
     assert "expired" in shown
 
 
-def test_run_records_its_commit(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_release_report_records_the_tested_commit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(releases, "try_all", lambda *_arguments: ())
     head = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, check=True, capture_output=True, text=True).stdout
     assert f" at {head[:8]}" in releases.try_suite(SUITES["rabbitmq-4.1"], False).date

@@ -352,7 +352,7 @@ def test_each_topology_has_its_own_result_and_recap_line(ansible: Ansible, tmp_p
 
 
 @pytest.mark.parametrize("options", [(), ("-e", "converge_together=false")], ids=["runner", "tasks"])
-def test_statistics_exist_when_every_topology_fails(ansible: Ansible, tmp_path: Path, options) -> None:
+def test_custom_stats_are_set_even_if_every_topology_fails(ansible: Ansible, tmp_path: Path, options) -> None:
     silent = {"strategy": "static", "config": {"nodes": ["app@127.0.0.1"]}}
     silent["driver_config"] = {"cookie": COOKIE, "port": 1}
     file = inventory(tmp_path, chat=silent, web={**silent, "config": {"nodez": []}})

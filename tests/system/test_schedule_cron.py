@@ -86,7 +86,7 @@ def test_runs_do_not_overlap_and_stop_at_the_deadline(schedule: Scheduler) -> No
 
 
 @pytest.mark.extended
-def test_user_change_and_removal_wait_for_the_current_run(schedule: Scheduler) -> None:
+def test_changing_the_cron_user_or_removing_the_schedule_waits_for_the_current_run(schedule: Scheduler) -> None:
     host, before = schedule.host, schedule.host.written()
     with faulty_nameserver(silence) as server:
         config = {**server.config, "query": "app.example.test", "node_basename": "app", "timeout": 600}

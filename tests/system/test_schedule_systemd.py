@@ -140,7 +140,7 @@ def test_loop_service_keeps_healing_and_stops_on_sigterm(schedule: Scheduler) ->
 
 
 @pytest.mark.long
-def test_percent_in_a_url_stays_text_and_durations_become_seconds(schedule: Scheduler) -> None:
+def test_systemd_unit_escapes_percent_signs_and_converts_durations_to_seconds(schedule: Scheduler) -> None:
     proxy = "http://me:p%40ss%C3%A9%s@proxy.test:3128"
     lines = [f"HTTPS_PROXY={proxy} SHARE=5%", "FILE=%d/own ESCAPED=http://a%%40b@proxy.test"]
     settings = {"Environment": lines, "CPUQuota": "50%"}

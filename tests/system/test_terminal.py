@@ -62,7 +62,7 @@ def test_output_has_twenty_lines_for_one_healthy_topology_and_three_per_extra_to
     assert lines[table + 4].startswith("PLAY RECAP"), "the table is right before the recap"
 
 
-def test_option_error_is_reported_once_with_hooks_too(ansible: Ansible, tmp_path: Path) -> None:
+def test_option_error_is_reported_once_even_if_hooks_are_configured(ansible: Ansible, tmp_path: Path) -> None:
     (tmp_path / "hook.yml").write_text("- ansible.builtin.debug: {msg: hook}\n")
     mistaken = {"strategy": "static", "config": {"nodez": []}, "on_verdict": "hook.yml"}
     for playbook in (CONVERGE, STATUS):
@@ -234,7 +234,7 @@ def test_ad_hoc_module_takes_its_options_from_the_topology(ansible: Ansible, tmp
         )
 
 
-def test_fail_on_changes_the_exit_code_and_the_verdict_stays(ansible: Ansible, tmp_path: Path) -> None:
+def test_fail_on_changes_the_exit_code_but_not_the_verdict(ansible: Ansible, tmp_path: Path) -> None:
     with beams(2) as nodes:
         file = _inventory(tmp_path, {"chat": {**_topology(nodes), "fail_on": ["split"]}, "pay": _topology(nodes)})
         status = ansible.playbook(STATUS, "-i", file)

@@ -167,7 +167,7 @@ class TestUrl:
         assert mentions(error_text, "config.host", "path '/api'", "not the root")
         assert "RBAC" not in error_text
 
-    def test_advice_for_404_mentions_the_path(self, api: KubeDouble) -> None:
+    def test_advice_for_http_404_mentions_the_path_in_the_host_option(self, api: KubeDouble) -> None:
         api.answer(b"404 page not found\n", code=404, content_type="text/plain")
         assert "'/api', the path in config.host" in failure_reason(**{**api.auth, "host": f"{api.url}/api"})
         assert "config.host needs a path" in failure_reason(**api.auth)

@@ -40,7 +40,7 @@ def test_guide_explains_exactly_the_existing_codes(headings: list[str], codes: s
     assert set().union(*map(codes_under, headings)) == codes
 
 
-def test_report_explains_every_reason() -> None:
+def test_report_has_an_explanation_for_every_reason_code() -> None:
     assert set(REASONS) == set(Reason)
 
 

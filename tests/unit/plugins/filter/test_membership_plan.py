@@ -62,7 +62,7 @@ def test_node_that_is_still_running_is_not_pruned() -> None:
     assert (plan["prune"], [line["reason"] for line in plan["refused"]]) == ([], ["still_running"])
 
 
-def test_without_facts_a_live_member_is_not_pruned() -> None:
+def test_live_member_is_not_pruned_if_the_driver_declares_no_capabilities() -> None:
     plan = membership_plan(
         listing("a@1", "a@2", "a@3"), mesh("a@1", "a@2", "a@3", "a@4"), node_basename="a", confirmed=True
     )
@@ -84,7 +84,7 @@ def test_without_a_scope_nothing_is_pruned() -> None:
     assert plan["prune"] == []
 
 
-def test_unreachable_node_is_never_the_observer() -> None:
+def test_actions_are_never_planned_to_run_on_an_unreachable_node() -> None:
     plan = membership_plan(listing("a@1", "a@2"), {"a@1": []}, {"a@2": "refused"}, facts=REVERSIBLE, node_basename="a")
     assert all(line["observer"] == "a@1" for line in plan["connect"])
 

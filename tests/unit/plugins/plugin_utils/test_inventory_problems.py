@@ -33,7 +33,7 @@ topologies:
         (None, "", ""),
     ],
 )
-def test_error_points_to_the_deepest_key_that_exists(
+def test_error_gives_the_line_of_the_most_specific_key_in_the_file(
     tmp_path: Path, topology: str | None, option: str, line: str
 ) -> None:
     file = tmp_path / "app.cluster.yml"
@@ -41,6 +41,6 @@ def test_error_points_to_the_deepest_key_that_exists(
     assert InventoryProblems(str(file)).text(PluginError("odd", option), topology) == f"odd ({file}{line})"
 
 
-def test_unreadable_file_gives_no_line_and_file_name_is_not_repeated() -> None:
+def test_error_for_an_unreadable_file_has_no_line_number_and_names_the_file_once() -> None:
     assert InventoryProblems("/none").text(PluginError("odd", "plugin")) == "odd (/none)"
     assert InventoryProblems("/none").text(PluginError("/none and /other")) == "/none and /other"

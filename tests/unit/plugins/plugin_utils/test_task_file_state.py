@@ -39,7 +39,7 @@ def test_max_prune_counts_over_runs(memory: str) -> None:
     assert (events(second), refusals(second)) == ([("prune_refused", "x")], {"x": "max_prune"})
 
 
-def test_replay_writes_each_state_change_only_once(memory: str) -> None:
+def test_replaying_earlier_steps_writes_each_state_change_only_once(memory: str) -> None:
     cluster = Cluster("abcx", memory=memory)
     cluster.run()
     assert cluster.step_names() == ["discover", "list", "discover", "list", "disconnect", "list", "end"]

@@ -131,7 +131,7 @@ def test_prune_is_confirmed_by_a_second_discovery_and_verified() -> None:
 
 
 @pytest.mark.parametrize("second", [Cluster.listing("", "failed"), Cluster.listing("ab", "partial")])
-def test_doubtful_confirmation_prunes_nothing(second: dict[str, Any]) -> None:
+def test_nothing_is_pruned_unless_the_second_discovery_confirms_it(second: dict[str, Any]) -> None:
     cluster = Cluster("abcx")
     cluster.listings = [Cluster.listing("abc"), second, Cluster.listing("abc")]
     end = cluster.run()
@@ -196,7 +196,7 @@ def test_ineffective_disconnect_is_not_reported_as_a_prune() -> None:
     assert not end["result"]["converged"]
 
 
-def test_without_reversible_only_the_down_member_is_pruned() -> None:
+def test_only_a_down_member_is_pruned_if_removal_is_not_reversible() -> None:
     cluster = Cluster("abcxy", facts={"transitive": True}, policy={"max_prune": "2"})
     cluster.down = {"x"}
     end = cluster.run()

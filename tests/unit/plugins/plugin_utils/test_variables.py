@@ -114,7 +114,7 @@ def test_error_has_one_heading_and_one_line_per_variable() -> None:
     assert [line.partition(":")[0] for line in lines] == ["topology_confg", "topology_polcy"]
 
 
-def test_own_variables_are_exempt_by_pattern() -> None:
+def test_user_variables_that_match_an_exempt_pattern_are_not_reported_as_typos() -> None:
     (line,) = lines_of("topology_cookie", "topology_names", "topology_polcy", own=("topology_cookie", "topology_n*"))
     assert line.startswith("topology_polcy: ")
     assert warn_of_typos(["report_pages", "schedule_nam"], lambda: ["report_*"]) == ["schedule_nam"]

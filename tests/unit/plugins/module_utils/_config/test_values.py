@@ -81,7 +81,7 @@ def test_durations_reach_the_topology_as_seconds():
         *("2027-01-15 09:00 Europe/Berlin", "2027-01-15 08:00:00 +0000 UTC", " 2027-01-15  08:00 GMT\n"),
     ],
 )
-def test_time_is_parsed(given):
+def test_each_supported_time_format_is_parsed(given):
     assert parse_time("paused_until", given) == 1_800_000_000
 
 

@@ -53,7 +53,7 @@ def run_interrupted(work: Callable[[], Awaitable[object]], *at: float) -> float:
 
 
 @pytest.mark.parametrize(("at", "end", "ended"), [((5,), 10, ["a"]), ((5, 6), 6, []), ((15,), 20, ["a", "b"])])
-def test_interruption_finishes_the_running_part_and_starts_no_other(
+def test_interruption_finishes_the_running_atomic_operation_and_starts_no_other(
     at: tuple[float, ...], end: float, ended: list[str]
 ) -> None:
     log = PartLog()
@@ -68,7 +68,7 @@ def test_interruption_finishes_the_running_part_and_starts_no_other(
 
 
 @pytest.mark.parametrize(("at", "end", "ended"), [((5,), 10, ["a", "b"]), ((5, 6), 6, [])])
-def test_interruption_finishes_running_parts_and_skips_queued_parts(
+def test_interruption_finishes_running_atomic_operations_and_skips_queued_ones(
     at: tuple[float, ...], end: float, ended: list[str]
 ) -> None:
     log = PartLog()
@@ -114,7 +114,7 @@ def test_final_step_runs_after_an_interruption(at: tuple[float, ...], end: float
     assert log.ended == ended
 
 
-def test_concurrent_parts_return_their_results_in_order() -> None:
+def test_concurrent_operations_return_their_results_in_order() -> None:
     async def double(number: int) -> int:
         await asyncio.sleep(3 - number)
         return 2 * number

@@ -86,12 +86,12 @@ def test_only_unsupported_versions_cause_a_warning() -> None:
     assert "etcd 3.8.0" in note("3.8.0")
 
 
-def test_unknown_id_in_lost_is_reported() -> None:
+def test_unknown_member_id_in_the_lost_option_is_reported() -> None:
     note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"3", "2379"})).note
     assert note.startswith("driver_config.lost: no member has the id 2379,")
 
 
-def test_running_member_in_lost_is_reported() -> None:
+def test_running_member_in_the_lost_option_is_reported() -> None:
     note = table(snapshot_of({"a": report(1), "b": report(2)}, lost={"2", "3"})).note
     assert note.startswith("driver_config.lost: b is running, so remove 2 ")
 

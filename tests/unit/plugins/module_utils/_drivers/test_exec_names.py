@@ -56,5 +56,7 @@ def test_down_peer_is_not_a_candidate_name_for_a_renamed_member() -> None:
 
 
 @pytest.mark.parametrize(("candidates", "own"), [("x", "x"), ("xy", None), ("", None)])
-def test_other_name_is_reported_only_if_there_is_one_candidate(candidates: str, own: str | None) -> None:
+def test_real_name_of_a_renamed_member_is_reported_only_if_there_is_one_candidate(
+    candidates: str, own: str | None
+) -> None:
     assert renamed_problem(frozenset(candidates)).answers_as == own

@@ -246,7 +246,7 @@ def test_missing_replica_that_the_plan_restores_is_not_reported_as_a_blocker() -
     assert (result.actions, result.plan.blockers) == ({C: "connect"}, ())
 
 
-def test_shrink_is_advised_only_for_a_node_that_is_not_a_member() -> None:
+def test_queue_shrink_command_is_advised_only_for_a_node_that_is_not_a_member() -> None:
     def with_replica_on(node: str) -> Result:
         replicas = ReplicaStatus(problems=(ReplicaProblem("not_member", node, "queue://orders"),))
         return planned(clustered(A, B, C), replicas=replicas)

@@ -112,7 +112,7 @@ def test_member_that_unfreezes_is_not_marked_dead_and_is_queried_by_the_next_run
     assert observed(driver, NODES[:4])[0].member_table.by_name["m5"].state == RUNS
 
 
-def test_only_a_blank_node_may_join() -> None:
+def test_node_may_join_only_if_it_belongs_to_no_other_cluster() -> None:
     more = [Node("blank", "10.0.0.6"), Node("foreign", "10.0.0.7")]
     seen, _waits = observed(Simulated(), [*NODES, *more])
     assert seen.member_table.missing == {"blank"}

@@ -83,7 +83,7 @@ def test_non_json_400_is_reported_as_not_from_an_api_server() -> None:
     assert http_error_advice(connection(), 400, body("unable to parse requirement")) is None
 
 
-def test_other_errors_get_no_generic_advice() -> None:
+def test_other_http_statuses_get_no_generic_advice() -> None:
     for status in (200, 403, 404, 429, 500):
         assert http_error_advice(connection(), status, b"\xff{") is None
 

@@ -57,7 +57,7 @@ def after(*polls, period=300.0):
     return poller.absences
 
 
-def test_short_run_does_not_prove_absence() -> None:
+def test_member_is_not_pruned_after_only_a_short_absence() -> None:
     absences = after((0, 1, 2, 3, 4), (2, 1, 2, 3, 4))
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 2) == "not_yet"
 
@@ -106,7 +106,7 @@ def test_absence_starts_at_first_poll_after_node_became_a_member() -> None:
     assert absences.absence(400).seconds(name(5)) == 0
 
 
-def test_empty_list_counts_as_poll_only_with_allow_empty() -> None:
+def test_empty_discovery_counts_towards_absence_time_only_with_allow_empty() -> None:
     for may_be_empty, seconds in ((True, 100), (False, 0)):
         absences = AbsenceCounter(300.0, CacheDetector(), samples=False, may_be_empty=may_be_empty)
         for now, listed in ((0, discovered(1, 2)), (100, discovered()), (200, discovered())):
@@ -115,7 +115,7 @@ def test_empty_list_counts_as_poll_only_with_allow_empty() -> None:
         assert absences.absence(200).seconds(name(2)) == seconds
 
 
-def test_cached_answer_does_not_count_as_poll() -> None:
+def test_cached_dns_answer_does_not_count_towards_absence_time() -> None:
     poller = Poller()
     for second in range(0, 59, 5):
         poller.record_poll(answered(second, 60 - second, 1, 2, 3, 4), second)
@@ -124,7 +124,7 @@ def test_cached_answer_does_not_count_as_poll() -> None:
     assert poller.absences.absence(61).seconds(name(5)) == 61
 
 
-def test_cached_answer_resets_listed_nodes_and_starts_no_absence() -> None:
+def test_cached_dns_answer_can_reset_an_absence_timer_but_cannot_start_one() -> None:
     poller = Poller()
     for second in range(0, 601, 60):
         poller.record_poll(answered(second, 60, 1, 2, 3, 4), second)

@@ -92,7 +92,7 @@ def test_mnesia_allows_connects_but_not_rejoins() -> None:
 
 
 @pytest.mark.parametrize("table", [RABBIT, SHARED])
-def test_full_mesh_with_a_member_table_is_not_converged(table) -> None:
+def test_full_mesh_is_not_converged_if_its_nodes_keep_their_own_member_table(table) -> None:
     planned = plan(discovered(1, 2), with_tables(mesh((1, 2)), {2: table}), AT_ONCE, TRANSITIVE)
     assert not planned.actions
     assert not planned.converged

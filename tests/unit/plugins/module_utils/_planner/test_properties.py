@@ -23,7 +23,7 @@ from .scenarios import OBSTACLES, REAL_RULES, SHARED_LIST_RULES, any_rules, arbi
 
 
 @pytest.mark.parametrize("rules", REAL_RULES, ids=range(len(REAL_RULES)))
-def test_generated_scenarios_often_need_changes(rules) -> None:
+def test_generated_test_scenarios_often_produce_non_empty_plans(rules) -> None:
     """Without this, the properties below could hold just because the plans are empty."""
     found = []
 

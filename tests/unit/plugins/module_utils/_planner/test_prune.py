@@ -126,7 +126,7 @@ def test_max_prune_counts_recent_prunes() -> None:
     assert not found.prunes
 
 
-def test_unreachable_member_that_must_leave_by_itself_is_refused_but_counts_towards_max_prune() -> None:
+def test_refused_prune_of_an_unreachable_member_still_counts_towards_max_prune() -> None:
     silent = {name(5): Unreachable("it said nothing", silent=True)}
     views = {key: view for key, view in FIVE.views.items() if key != name(5)}
     observation = Observation(views, silent)

@@ -107,7 +107,7 @@ def test_partition_blocks_every_stop() -> None:
     assert reasons(rules(observation)) == {name: ["partitioned"] for name in "abc"}
 
 
-def test_unread_replicas_and_a_pending_change_block_every_stop() -> None:
+def test_no_member_may_stop_if_replica_status_is_unknown_or_a_change_is_pending() -> None:
     decider = StopRules(HEALTHY.members, HEALTHY, Readiness(problem="timeout"), Policy(), {}, "a removal")
     assert reasons(decider) == {name: ["unknown", "no_answer"] for name in "abc"}
 

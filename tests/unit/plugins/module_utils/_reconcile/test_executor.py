@@ -166,7 +166,7 @@ class CountingDriver(SimulatedDriver):
 @pytest.mark.parametrize(
     ("rules", "observations"), [(PairwiseRules(reversible=True), 2), (GuardedRules(reversible=True), 3)]
 )
-def test_guarded_rules_can_cancel_actions_between_stages(rules, observations) -> None:
+def test_driver_that_rechecks_between_stages_can_cancel_planned_actions(rules, observations) -> None:
     driver = CountingDriver(Cluster(names(1, 2, 9), names(3), names(4), transitive=False), rules)
     run = Run(driver, 1, 2, 3, 4, max_rounds=1)
     result = run.complete()

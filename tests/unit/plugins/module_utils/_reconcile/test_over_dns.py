@@ -98,7 +98,7 @@ def test_loop_with_ttl_interval_confirms_despite_a_long_cache_ttl() -> None:
 
 
 @pytest.mark.parametrize("confirmations", [3, 5])
-def test_each_confirmation_may_wait_for_the_end_of_a_cached_answer(confirmations) -> None:
+def test_member_is_pruned_even_if_each_confirmation_waits_for_a_cached_answer_to_expire(confirmations) -> None:
     assert pruned_in_two_hours(counted_down(60), counted_down(60), confirmations=confirmations) == [name(5)]
 
 

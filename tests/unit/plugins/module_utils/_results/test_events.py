@@ -93,7 +93,7 @@ def test_node_that_is_disconnected_again_has_no_joined_event() -> None:
     assert events.all() == []
 
 
-def test_other_nodes_of_a_merged_island_join_without_an_observer() -> None:
+def test_nodes_that_join_indirectly_get_a_joined_event_with_no_observer() -> None:
     events = PlannedEvents(1, 2, 3, 4, 5)
     events.observe(mesh((1, 2, 3), (4, 5)))
     events.record_outcomes({connect(4, 1): Done()})
@@ -155,7 +155,7 @@ def test_node_that_reconnected_has_no_left_event() -> None:
     assert events.of("left") == [name(3)]
 
 
-def test_observation_without_views_does_not_change_events() -> None:
+def test_events_are_unchanged_by_an_observation_in_which_no_node_responds() -> None:
     events = PlannedEvents(1, 2, 3)
     events.observe(mesh((1, 2, 4), (3,)))
     events.record_outcomes({prune(4, 1): Failed("it is busy"), prune(4, 2): Failed("it is busy")})

@@ -119,7 +119,7 @@ def test_check_mode_reports_predicted_changes_like_real_changes() -> None:
     assert "chat: 2 desired, 2 members, 1 island\n" in result["diff"]["after"]
 
 
-def test_large_cluster_returns_only_differing_views_unless_full() -> None:
+def test_result_of_a_large_cluster_has_only_differing_views_unless_all_are_requested() -> None:
     everyone = tuple(range(1, 61))
     observation = mesh(everyone)
     views = dict(observation.views)

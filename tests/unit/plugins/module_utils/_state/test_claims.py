@@ -19,7 +19,7 @@ from .._planner.plans import name, names
 FIVE, FOUR = names(1, 2, 3, 4, 5), names(1, 2, 3, 4)
 
 
-def test_status_of_a_fleet_reads_each_state_file_of_the_others_once(tmp_path, monkeypatch):
+def test_fleet_status_reads_the_state_file_of_each_topology_only_once(tmp_path, monkeypatch):
     fleet = [Runs(tmp_path, Cluster(FIVE), topology=f"chat{number}") for number in range(20)]
     for runs in fleet:
         runs.inspect(FOUR)
@@ -31,7 +31,7 @@ def test_status_of_a_fleet_reads_each_state_file_of_the_others_once(tmp_path, mo
     assert len(read) == len(fleet)
 
 
-def test_outdated_index_never_allows_a_prune(tmp_path):
+def test_outdated_index_of_other_topologies_never_allows_a_prune(tmp_path):
     cluster = Cluster(FIVE)
     chat, web = (Runs(tmp_path, cluster, topology=topology) for topology in ("chat", "web"))
     with sharing():

@@ -84,7 +84,7 @@ def kv(tmp_path: Path) -> Kv:
     return Kv(tmp_path)
 
 
-def test_only_the_lock_holder_clears_a_stored_intent(kv: Kv) -> None:
+def test_only_the_lock_holder_clears_the_record_of_a_pending_change(kv: Kv) -> None:
     kv.heal(*THREE)
     changing = ClusterLock(str(kv.folder), "2027-01-15 08:00 UTC")
     assert asyncio.run(changing.acquire(0)) is None

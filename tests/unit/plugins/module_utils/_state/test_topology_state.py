@@ -180,14 +180,14 @@ def sharing_a_mesh(place: Path, **options: Any) -> tuple[Runs, Runs]:
     return one, Runs(place, one.cluster, one.clock, topology="web", **options)
 
 
-def test_partial_discovery_adds_claims_and_keeps_earlier_claims(tmp_path: Path) -> None:
+def test_nodes_from_partial_discoveries_stay_protected_from_other_topologies(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path)
     other.inspect(Discovery.partial([Node(name(4))], ["a namespace is forbidden"]))
     other.inspect(Discovery.partial([Node(name(5))], ["another one is"]))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
 
 
-def test_claims_survive_a_failing_source_while_the_topology_still_runs(tmp_path: Path) -> None:
+def test_nodes_stay_protected_from_other_topologies_while_their_source_fails(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path, policy={"prune": False})
     other.converge(names(5))
     for _run in range(6):
@@ -218,7 +218,9 @@ def answered(asked: float, ttl: float, *listed: int) -> Discovery:
         (Discovery.complete([Node(name(4))], authoritative=False), {"prune_unauthoritative": True}, 2),
     ],
 )
-def test_claim_lasts_until_its_topology_would_prune_the_node(tmp_path: Path, later, policy, fewest) -> None:
+def test_node_is_protected_from_other_topologies_until_its_own_topology_would_prune_it(
+    tmp_path: Path, later, policy, fewest
+) -> None:
     one, other = sharing_a_mesh(tmp_path, policy=policy)
     other.inspect(names(4, 5))
     for number in range(1, 50 if fewest is None else fewest + 1):
@@ -228,7 +230,7 @@ def test_claim_lasts_until_its_topology_would_prune_the_node(tmp_path: Path, lat
         assert pruned(result) == ([name(5)] if number == fewest else []), number
 
 
-def test_claim_is_renewed_when_the_node_is_listed_again(tmp_path: Path) -> None:
+def test_protection_from_other_topologies_is_renewed_when_the_node_is_listed_again(tmp_path: Path) -> None:
     one, other = sharing_a_mesh(tmp_path)
     for listed in (names(4, 5), names(4), names(4, 5), names(4)):
         one.clock.advance(60)
@@ -237,7 +239,7 @@ def test_claim_is_renewed_when_the_node_is_listed_again(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("first", "then", "stay"), [((31, 29), (32, 28), True), ((61, 29), (121, 29), False)])
-def test_cached_answers_do_not_end_a_claim(tmp_path: Path, first, then, stay) -> None:
+def test_cached_dns_answers_do_not_end_the_protection_from_other_topologies(tmp_path: Path, first, then, stay) -> None:
     one, other = sharing_a_mesh(tmp_path)
     other.inspect(answered(30, 30, 4, 5))
     for asked, ttl in (first, then):
@@ -255,7 +257,7 @@ class CrossCheckedRuns(Runs):
         return replace(found, still_running=self.running) if attempt else found
 
 
-def test_node_found_by_the_cross_check_stays_claimed(tmp_path: Path) -> None:
+def test_running_pod_missing_from_the_endpoints_stays_protected_from_other_topologies(tmp_path: Path) -> None:
     unlimited = {"max_prune": "100%"}
     one = Runs(tmp_path, Cluster(FIVE), policy=unlimited)
     config = {"namespace": "b", "service_name": "web", "node_basename": "app", "lookup": "endpoint_slices"}
@@ -274,7 +276,7 @@ def test_node_found_by_the_cross_check_stays_claimed(tmp_path: Path) -> None:
     assert pruned(one.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
-def test_claims_from_before_a_topology_was_edited_expire_after_an_hour(tmp_path: Path) -> None:
+def test_nodes_listed_before_a_topology_was_edited_stay_protected_for_an_hour(tmp_path: Path) -> None:
     before = Runs(tmp_path, Cluster(FIVE))
     before.converge(FIVE)
     before.clock.advance(60)
@@ -286,7 +288,7 @@ def test_claims_from_before_a_topology_was_edited_expire_after_an_hour(tmp_path:
 
 
 @pytest.mark.parametrize("interval", [60, 6 * 3600])
-def test_overlapping_topologies_with_the_same_name_keep_their_claims(tmp_path: Path, interval) -> None:
+def test_overlapping_topologies_with_the_same_name_do_not_prune_each_others_nodes(tmp_path: Path, interval) -> None:
     """This happens with two inventories that each cover one region plus some shared nodes."""
     one = Runs(tmp_path, Cluster(names(1, 2, 3, 4)))
     other = Runs(tmp_path, one.cluster, one.clock, policy={"scope": ["*"]})
@@ -297,14 +299,14 @@ def test_overlapping_topologies_with_the_same_name_keep_their_claims(tmp_path: P
         one.clock.advance(interval - 30)
 
 
-def test_topologies_with_the_same_name_and_different_nodes_keep_their_claims(tmp_path: Path) -> None:
+def test_topologies_with_the_same_name_and_different_nodes_do_not_prune_each_others_nodes(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(FIVE), policy={"max_prune": "100%"})
     other = Runs(tmp_path, one.cluster, one.clock, policy={"max_prune": "100%", "scope": ["*"]})
     other.inspect(names(3, 4, 5))
     assert refusals(one.converge(names(1, 2, 3))) == {name(4): "claimed", name(5): "claimed"}
 
 
-def test_same_node_name_in_another_cluster_is_not_a_claim(tmp_path: Path) -> None:
+def test_same_node_name_in_another_cluster_does_not_block_a_prune(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(names(1, 2, 5)))
     other = Runs(tmp_path, Cluster(names(5, 6, 7)), one.clock, topology="staging")
     other.converge(names(5, 6, 7))
@@ -371,7 +373,7 @@ def test_nothing_is_pruned_while_the_state_directory_cannot_be_listed(tmp_path: 
     assert pruned(one.converge(names(1, 2, 3))) == [name(4)]
 
 
-def test_clusters_that_share_a_state_file_do_not_extend_each_others_absences(tmp_path: Path) -> None:
+def test_polls_of_another_cluster_in_the_same_state_file_do_not_count_as_absence_time(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(names(1, 2, 3)), policy=TEN_MINUTES)
     other = Runs(tmp_path, Cluster(names(7, 8, 9)), one.clock, policy=TEN_MINUTES)
     assert one.folder == other.folder

@@ -50,7 +50,7 @@ def test_each_matching_name_is_a_node() -> None:
     assert (found.status, found.names) == ("complete", {"shop-01AAAA@old", "shop-01AAAA@both", "shop-01BBBB@both"})
 
 
-def test_port_from_the_source_selects_the_name() -> None:
+def test_port_from_the_source_selects_among_several_matching_node_names() -> None:
     assert discovered("both", port=2).names == {"shop-01BBBB@both"}
 
 
@@ -64,7 +64,7 @@ def test_address_without_a_matching_name_makes_the_discovery_partial(host: str, 
     assert fact in found.reasons[0]
 
 
-def test_nodes_that_only_the_cross_check_finds_get_their_names_too() -> None:
+def test_basename_pattern_also_names_running_nodes_that_the_source_omits() -> None:
     assert discovered("both", still_running=("old",)).still_running == {"shop-01AAAA@old"}
     assert discovered("both", still_running=("down",)).status == "partial"
 

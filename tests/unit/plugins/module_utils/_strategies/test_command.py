@@ -119,7 +119,7 @@ def test_invalid_argv_is_an_option_error(argv: Any) -> None:
         parse_source({"strategy": "command", "config": {"argv": argv}})
 
 
-def test_names_are_verbatim_only_for_a_driver_with_its_own_commands() -> None:
+def test_node_names_keep_their_port_only_with_the_exec_driver() -> None:
     params = {"strategy": "command", "config": {"argv": ["echo", '["system@10.0.0.1:2552"]']}}
     assert discover(topology_of({**params, "driver": "exec"}).source).names == {"system@10.0.0.1:2552"}
     assert discover(topology_of(params).source).names == {"system@10.0.0.1"}

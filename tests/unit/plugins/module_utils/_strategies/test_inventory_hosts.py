@@ -92,7 +92,7 @@ def test_host_with_an_unknown_state_is_listed_as_not_ready(variables: dict[str, 
     assert (found.status, [node.state for node in found.nodes]) == ("partial", ["not_ready"])
 
 
-def test_number_of_reasons_is_limited() -> None:
+def test_number_of_reported_problems_is_limited() -> None:
     found = discovered({f"host{number}": {} for number in range(1000)}, address_variable="ip")
     assert (len(found.reasons), found.reasons[-1]) == (11, "and 990 more problems")
 

@@ -54,7 +54,7 @@ def one(ip: str, pod: str | None = None, **more: Any) -> dict[str, Any]:
 
 class TestAddressReusedByNewPod:
     @pytest.mark.parametrize("old", [NOT_READY, TERMINATING])
-    def test_ready_new_pod_wins_over_the_old_pod(self, old: dict[str, Any]) -> None:
+    def test_ready_new_pod_is_preferred_to_an_old_pod_with_the_same_address(self, old: dict[str, Any]) -> None:
         found, problems = in_each_order(one("10.0.0.1", "old", **old), one("10.0.0.1", "new"))
         assert [(node.name, node.state, node.attributes["pod_name"]) for node in found] == [
             ("app@10.0.0.1", "ready", "new")

@@ -101,7 +101,9 @@ def test_resolv_conf_without_nameserver_is_an_error(
         ("nameserver 10.0.0.1\n", []),
     ],
 )
-def test_last_search_line_wins(text: str, domains: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_last_search_line_in_resolv_conf_is_used(
+    text: str, domains: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     (tmp_path / "resolv.conf").write_text(text)
     monkeypatch.setattr(nameservers, "RESOLV_CONF", tmp_path / "resolv.conf")
     assert search_domains() == domains

@@ -212,7 +212,7 @@ NODE = Node("app@10.0.0.1", "10.0.0.1")
         ((), [], ["0.0.0.0"], "failed"),
     ],
 )
-def test_discovery_with_any_reason_is_never_complete(
+def test_discovery_is_never_complete_if_a_query_failed_or_a_record_was_skipped(
     reasons: tuple[str, ...], nodes: list[Node], left_out: list[str], status: str
 ) -> None:
     found = QueryResult({}, reasons).build_discovery(nodes, left_out)

@@ -71,7 +71,7 @@ def test_metrics_count_connected_and_pruned_nodes() -> None:
 
 
 @pytest.mark.parametrize("given", [{}, {"unreachable": True}, {"failed": True, "msg": "x"}])
-def test_unknown_values_have_no_sample(given) -> None:
+def test_metrics_with_unknown_values_are_omitted(given) -> None:
     assert samples(parse_result("chat", given)) == {'failed{topology="chat"}': "1", 'converged{topology="chat"}': "0"}
 
 

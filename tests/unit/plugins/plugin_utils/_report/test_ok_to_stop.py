@@ -24,19 +24,19 @@ def test_status_table_has_a_may_stop_column_and_a_maintenance_line() -> None:
     assert "kv3 is in maintenance until 2026-11-22 15:03" in lines[-1]
 
 
-def test_whole_mesh_names_the_nodes_that_may_not_stop() -> None:
+def test_status_of_a_healthy_mesh_names_the_nodes_that_may_not_stop() -> None:
     blocked = {"ok": False, "reasons": [{"reason": "min_nodes"}]}
     chat = parse_result("chat", result([["a", "b"]], ok_to_stop={"a": blocked, "b": blocked}))
     assert detail_lines(chat) == ["chat: may not stop: a, b (min_nodes)"]
 
 
-def test_metrics_have_a_sample_for_each_member() -> None:
+def test_ok_to_stop_metric_has_a_sample_for_each_member() -> None:
     lines = format_metrics([KV]).splitlines()
     assert [line[-1] for line in lines if line.startswith("selfheal_cluster_ok_to_stop{")] == ["0", "0", "1"]
     assert 'selfheal_cluster_maintenance{topology="kv",node="kv3"} 1' in lines
 
 
-def test_page_gives_the_reason_for_each_member() -> None:
+def test_page_shows_why_each_member_may_not_stop() -> None:
     parts = {part.title: part.rows for part in build_section(KV, "kv", "").parts}
     assert [(row.node, row.why) for row in parts["May not stop"]] == [
         (name, "kv3 is in maintenance") for name in ("kv1", "kv2")

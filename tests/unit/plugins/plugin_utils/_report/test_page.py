@@ -256,7 +256,7 @@ def test_matrix_labels_do_not_overlap(size) -> None:
         assert min(after - before for before, after in zip(found, found[1:])) >= least
 
 
-def test_irregular_matrix_is_not_drawn() -> None:
+def test_link_matrix_is_not_drawn_if_it_is_too_irregular() -> None:
     everyone = names(400)
     pairs = [(a, b) for at, a in enumerate(everyone) for b in everyone[at + 1 :: 2]]
     text = render_page([parse_result("app", result([everyone], missing=pairs))], "x", TIME)

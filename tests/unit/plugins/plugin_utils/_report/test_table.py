@@ -82,7 +82,7 @@ def test_table_shows_absence_time_and_lock_holder() -> None:
     assert shown[-1].endswith("(policy.absent_for) (missing since 2026-11-22 14:02:00 UTC)")
 
 
-def test_cause_is_not_repeated_in_other_lines() -> None:
+def test_status_table_prints_the_cause_of_a_failure_only_once() -> None:
     silent = dict.fromkeys(NAMES, "Connection refused")
     refused = [{"node": name, "action": "connect", "reason": "no_answer"} for name in NAMES]
     failed: dict[str, Any] = {"failed": True, "msg": "none of the 3 desired nodes answered: Connection refused"}

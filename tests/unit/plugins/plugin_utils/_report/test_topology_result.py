@@ -45,7 +45,7 @@ def test_status_follows_the_verdict_or_the_failure(given, expected) -> None:
     assert status(given) == expected
 
 
-def test_late_failure_keeps_the_verdict_and_raises_the_severity() -> None:
+def test_failure_after_the_verdict_keeps_the_verdict_and_raises_the_severity() -> None:
     found = status(result([NAMES]), "a task file failed")
     assert (found.label, found.level, found.rank) == ("whole", words.BAD, words.RUN_FAILED.rank)
     assert "a task file failed" in words.summarize_cluster(parse_result("app", result([NAMES]), "a task file failed"))
