@@ -185,14 +185,14 @@ def test_failed_page_fails_the_discovery(api: KubeDouble) -> None:
     assert "answered 500" in failure(api, page_size=2)
 
 
-def test_a_list_that_expires_is_read_again_from_its_start(api: KubeDouble) -> None:
+def test_paginated_list_restarts_if_its_continue_token_expires(api: KubeDouble) -> None:
     api.fail(410, page=2, times=1)
     found = run_discovery(api, page_size=2)
     assert (found.status, len(found.nodes)) == ("complete", 5)
     assert ["continue" in request.query for request in api.requests] == [False, True, False, True, True]
 
 
-def test_list_that_keeps_expiring_fails_the_discovery(api: KubeDouble) -> None:
+def test_discovery_fails_if_the_continue_token_keeps_expiring(api: KubeDouble) -> None:
     api.fail(410, page=2)
     assert "expired 4 times" in failure(api, page_size=2)
 

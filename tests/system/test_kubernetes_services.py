@@ -164,7 +164,7 @@ class TestRunningPodCrossCheck:
             lambda api: api.write("PATCH", "pods", None, "chat-2", {"metadata": {"labels": {"app": "none"}}}),
         ],
     )
-    def test_cross_check_ignores_pods_that_are_not_running_not_ready_or_not_selected(
+    def test_pod_missing_from_the_endpoints_is_ignored_unless_it_is_running_ready_and_selected(
         self, two_of_three: KubeDouble, change: Any
     ) -> None:
         change(two_of_three)
@@ -183,7 +183,9 @@ class TestRunningPodCrossCheck:
         two_of_three.terminate_pod("chat-2")
         assert run_discovery(two_of_three, 1, mode="hostname").still_running == frozenset()
 
-    def test_cross_check_is_skipped_without_rbac_permission(self, two_of_three: KubeDouble) -> None:
+    def test_check_for_pods_missing_from_the_endpoints_is_skipped_without_rbac_permission(
+        self, two_of_three: KubeDouble
+    ) -> None:
         for rights in (("services",), ("pods",), ()):
             allow(two_of_three, *rights)
             found = run_discovery(two_of_three, 1)
@@ -192,7 +194,9 @@ class TestRunningPodCrossCheck:
         assert run_discovery(two_of_three, 1).still_running == {"chat@10.1.0.2"}
 
     @pytest.mark.parametrize("on", ["/services", "/pods"])
-    def test_failed_cross_check_makes_the_discovery_partial(self, two_of_three: KubeDouble, on: str) -> None:
+    def test_failed_check_for_pods_missing_from_the_endpoints_makes_the_discovery_partial(
+        self, two_of_three: KubeDouble, on: str
+    ) -> None:
         kind = {"/services": "ServiceList", "/pods": "PodList"}[on]
         faults: tuple[Callable[[], object], ...] = (
             lambda: two_of_three.fail(503, on=on),
@@ -209,7 +213,7 @@ class TestRunningPodCrossCheck:
             assert run_discovery(two_of_three).status == "complete"
             two_of_three.heal()
 
-    def test_service_without_selector_is_not_cross_checked(self, api: KubeDouble) -> None:
+    def test_service_without_a_selector_is_not_checked_for_missing_pods(self, api: KubeDouble) -> None:
         api.add_service("chat", labels=LABELS)
         api.add_pod("chat-2", "10.1.0.2", labels=LABELS)
         api.add_slice("chat-1", [api.endpoint("10.1.0.1")], service="chat")
@@ -232,7 +236,7 @@ class TestRunningPodCrossCheck:
         api.set_slice("chat-1", [api.endpoint(ip, "chat-0")])
         assert run_discovery(api, 1).still_running == frozenset()
 
-    def test_cross_check_reports_a_dual_stack_pod_by_the_address_missing_from_the_slices(self, api: KubeDouble) -> None:
+    def test_dual_stack_pod_missing_from_one_endpoint_slice_is_reported_by_that_address(self, api: KubeDouble) -> None:
         api.add_service("chat", selector=LABELS, families=["IPv4", "IPv6"])
         api.add_pod("chat-0", "10.1.0.1", ips=["10.1.0.1", "fd00:10::1"], labels=LABELS)
         api.add_slice("chat-4", [api.endpoint("10.1.0.1", "chat-0")], service="chat", family="IPv4")
@@ -243,7 +247,7 @@ class TestRunningPodCrossCheck:
         found = run_discovery(api, 1)
         assert (found.names, found.still_running) == ({"chat@fd00:10::1"}, {"chat@10.1.0.1"})
 
-    def test_cross_check_is_skipped_when_pods_are_listed_directly(self, two_of_three: KubeDouble) -> None:
+    def test_check_for_missing_pods_is_skipped_when_pods_are_listed_directly(self, two_of_three: KubeDouble) -> None:
         found = run_discovery(two_of_three, 1, lookup="pods")
         assert (len(found.nodes), found.still_running) == (3, frozenset())
         assert {request.path.rsplit("/", 1)[-1] for request in two_of_three.requests} == {"pods"}

@@ -193,11 +193,11 @@ def test_running_members_that_are_alternately_unlisted_block_pruning_for_a_day()
         ),
     ],
 )
-def test_ordinary_list_changes_are_not_mistaken_for_sampling(looks) -> None:
+def test_ordinary_list_changes_are_not_mistaken_for_partial_dns_answers(looks) -> None:
     assert not after(*looks).absence(looks[-1][0]).samples
 
 
-def test_restarts_are_not_mistaken_for_sampling() -> None:
+def test_restarts_are_not_mistaken_for_partial_dns_answers() -> None:
     poller = Poller()
     for now, listed, alive in (
         (0, (1, 2, 3), (1, 2, 3)),
@@ -210,7 +210,7 @@ def test_restarts_are_not_mistaken_for_sampling() -> None:
     assert not poller.absences.absence(20).samples
 
 
-def test_absent_for_zero_disables_sampling_detection() -> None:
+def test_absent_for_zero_disables_the_detection_of_partial_dns_answers() -> None:
     absences = after((0, 1, 2, 3, 4, 5), (5, 1, 2, 3, 4), (10, 1, 2, 3, 5), (15, 1, 2, 3, 4, 5), period=0.0)
     assert reason_for(5, discovered(1, 2, 3, 4), absences, 20, policy=AT_ONCE) == "not_desired"
 
@@ -282,7 +282,7 @@ def test_next_query_waits_until_a_fresh_answer_is_possible() -> None:
     assert delay_until_fresh(answered(2, 28, 1), first) == 28.5
 
 
-def test_member_found_by_the_cross_check_is_not_pruned() -> None:
+def test_member_that_is_unlisted_but_known_to_be_running_is_not_pruned() -> None:
     discovery = dataclasses.replace(discovered(1, 2, 3, 4), still_running=names(5))
     found = plan(discovery, FIVE, AT_ONCE, EXCLUSIVE)
     assert [(action.node, action.reason) for action in found.refusals] == [(name(5), "still_running")]

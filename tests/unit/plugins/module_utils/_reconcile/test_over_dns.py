@@ -109,7 +109,7 @@ def test_member_is_pruned_even_if_each_confirmation_waits_for_a_cached_answer_to
         ("kubernetes_dns_srv", {"service": "app", "namespace": "prod"}),
     ],
 )
-def test_rolling_restart_of_pods_is_not_mistaken_for_sampling(strategy, config) -> None:
+def test_rolling_restart_of_pods_is_not_mistaken_for_partial_dns_answers(strategy, config) -> None:
     """Each pod is unlisted for a minute, and rejoins the mesh before it is listed again."""
 
     async def poll(_attempt: int, pause: float) -> Discovery:

@@ -61,7 +61,7 @@ def test_absent_member_is_pruned_at_the_next_poll_if_the_state_file_is_intact(ru
     ],
     ids=lambda content: repr(content[:20]),
 )
-def test_corrupt_state_file_is_reported_and_resets_absences(runs: Runs, content: bytes) -> None:
+def test_corrupt_state_file_is_reported_and_resets_the_absence_timers(runs: Runs, content: bytes) -> None:
     (runs.folder / "state.json").write_bytes(content)
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
     assert ("is damaged" in " ".join(runs.warnings)) == bool(content)
@@ -145,7 +145,7 @@ def test_state_file_of_a_newer_version_is_not_overwritten(runs: Runs) -> None:
     assert file.read_text() == newer
 
 
-def test_deleted_state_file_resets_absences(runs: Runs) -> None:
+def test_deleted_state_file_resets_the_absence_timers(runs: Runs) -> None:
     (runs.folder / "state.json").unlink()
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
 
@@ -204,7 +204,7 @@ def test_history_keeps_its_newer_half_if_the_run_is_killed_while_trimming_it(tmp
 
 
 @pytest.mark.parametrize("number", [errno.ENOSPC, errno.EROFS, errno.EACCES, errno.EDQUOT])
-def test_absences_are_discarded_if_the_state_file_cannot_be_written(runs: Runs, monkeypatch, number) -> None:
+def test_absence_timers_are_discarded_if_the_state_file_cannot_be_written(runs: Runs, monkeypatch, number) -> None:
     def refuse(*_arguments, **_keywords):
         raise OSError(number, os.strerror(number))
 
@@ -276,7 +276,7 @@ def test_unwritten_state_is_written_once_the_file_is_usable_again(runs: Runs, mo
     assert runs.open_state().table.pending_change(lambda _asked: False)
 
 
-def test_absences_count_within_one_run_if_the_file_is_read_only(runs: Runs, monkeypatch) -> None:
+def test_absence_timers_still_work_within_one_run_if_the_state_file_is_read_only(runs: Runs, monkeypatch) -> None:
     monkeypatch.setattr(os, "replace", refusing(os.replace, errno.EROFS, "state.json.new"))
     state = runs.open_state()
     for _poll in range(4):
@@ -298,7 +298,7 @@ def test_run_warns_and_continues_without_file_locks(runs: Runs, monkeypatch) -> 
 
 
 @pytest.mark.parametrize("years", [1, -1])
-def test_clock_jump_of_a_year_does_not_complete_an_absence(tmp_path: Path, years) -> None:
+def test_clock_jump_of_a_year_does_not_cause_an_early_prune(tmp_path: Path, years) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.converge(names(1, 2, 3, 4))
     for reboot in (False, True, True):

@@ -41,7 +41,9 @@ def test_max_prune_applies_across_runs(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("interval", "fewest"), [(3600, 4), (200, 4), (60, 11)])
-def test_absence_accumulates_across_runs_with_gaps_capped_at_a_third(tmp_path, interval, fewest) -> None:
+def test_absence_time_accumulates_across_runs_and_a_gap_counts_at_most_a_third_of_the_period(
+    tmp_path, interval, fewest
+) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for number in range(1, fewest + 1):
         result = runs.converge(names(1, 2, 3, 4))
@@ -91,7 +93,7 @@ def test_absence_of_an_unlisted_node_starts_when_it_joins(tmp_path: Path) -> Non
     assert runs.cluster.island(name(1)) == names(1, 2, 3, 4)
 
 
-def test_new_node_with_a_pruned_name_does_not_inherit_its_absence(tmp_path: Path) -> None:
+def test_new_node_does_not_inherit_the_absence_time_of_a_pruned_node_with_its_name(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     for _run in range(4):
         runs.clock.advance(200)
@@ -101,7 +103,7 @@ def test_new_node_with_a_pruned_name_does_not_inherit_its_absence(tmp_path: Path
     assert refusals(runs.converge(names(1, 2, 3, 4))) == {name(5): "not_yet"}
 
 
-def test_empty_discoveries_neither_start_nor_extend_an_absence(tmp_path: Path) -> None:
+def test_empty_discoveries_neither_start_nor_advance_an_absence_timer(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5))
     for listed in (*[names()] * 9, names(1, 2, 3, 4), names()):
@@ -115,7 +117,7 @@ def test_empty_discoveries_neither_start_nor_extend_an_absence(tmp_path: Path) -
     assert pruned(runs.converge(names(1, 2, 3, 4))) == [name(5)]
 
 
-def test_discoveries_whose_nodes_are_all_unreachable_do_not_count(tmp_path: Path) -> None:
+def test_discoveries_whose_nodes_are_all_unreachable_do_not_count_towards_absence_time(tmp_path: Path) -> None:
     runs = Runs(tmp_path, Cluster(FIVE), policy=TEN_MINUTES)
     runs.inspect(names(1, 2, 3, 4, 5, 9))
     for _poll in range(9):
@@ -373,7 +375,7 @@ def test_nothing_is_pruned_while_the_state_directory_cannot_be_listed(tmp_path: 
     assert pruned(one.converge(names(1, 2, 3))) == [name(4)]
 
 
-def test_polls_of_another_cluster_in_the_same_state_file_do_not_count_as_absence_time(tmp_path: Path) -> None:
+def test_runs_of_another_cluster_that_shares_the_state_file_do_not_make_a_prune_happen_sooner(tmp_path: Path) -> None:
     one = Runs(tmp_path, Cluster(names(1, 2, 3)), policy=TEN_MINUTES)
     other = Runs(tmp_path, Cluster(names(7, 8, 9)), one.clock, policy=TEN_MINUTES)
     assert one.folder == other.folder
