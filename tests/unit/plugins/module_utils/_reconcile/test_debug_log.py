@@ -88,7 +88,7 @@ def test_unmasked_lines_do_not_reach_the_root_logger(monkeypatch):
     assert records == []
 
 
-def test_run_logs_discoveries_reports_decisions_and_calls(tmp_path):
+def test_debug_log_records_each_discovery_member_report_decision_and_call(tmp_path):
     runs = Runs(tmp_path, Cluster(names(1, 2, 3, 4, 5), names(6)))
     lines = logged(lambda: runs.converge(names(1, 2, 3, 4, 6)))
     assert all(line.startswith("chat: ") for line in lines)

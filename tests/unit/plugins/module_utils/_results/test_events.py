@@ -93,7 +93,7 @@ def test_node_that_is_disconnected_again_has_no_joined_event() -> None:
     assert events.all() == []
 
 
-def test_nodes_that_join_indirectly_get_a_joined_event_with_no_observer() -> None:
+def test_joined_event_of_an_indirectly_connected_node_names_no_connecting_member() -> None:
     events = PlannedEvents(1, 2, 3, 4, 5)
     events.observe(mesh((1, 2, 3), (4, 5)))
     events.record_outcomes({connect(4, 1): Done()})

@@ -46,7 +46,7 @@ def test_arguments_reach_the_program_unchanged() -> None:
     assert node.attributes == {"text": text}
 
 
-def test_relative_paths_start_in_the_directory(tmp_path: Path) -> None:
+def test_relative_command_paths_are_resolved_against_the_configured_directory(tmp_path: Path) -> None:
     (tmp_path / "nodes.json").write_text('["a"]')
     script = tmp_path / "nodes.sh"
     script.write_text("#!/bin/sh\ncat nodes.json\n")
