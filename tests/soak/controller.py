@@ -13,10 +13,12 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.selfheal.cluster.plugins.module_utils._config.topology import topology_of
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRequest
 from ansible_collections.selfheal.cluster.plugins.module_utils._results.record import RunRecord
 
 from tests.faults.controller import kill_in_phase
 from tests.harness.erlang.clusters import run_once
+from tests.harness.rolling import maintain_once
 from tests.soak.network import CONTROLLER, enter
 from tests.soak.systems.base import Result
 
@@ -29,11 +31,19 @@ class Run:
     """One run of ``membership``, which starts at once.
 
     :param killed: the phase in which the run kills itself, and after how many seconds of it.
+    :param maintenance: makes it a run of the module ``maintenance``.
     """
 
-    def __init__(self, topology: dict[str, Any], state: Path, log: Path, killed: tuple[str, float] | None) -> None:
+    def __init__(
+        self,
+        topology: dict[str, Any],
+        state: Path,
+        log: Path,
+        killed: tuple[str, float] | None,
+        maintenance: MaintenanceRequest | None = None,
+    ) -> None:
         self._results, sender = _PROCESSES.Pipe(duplex=False)
-        self._process = _PROCESSES.Process(target=_run, args=(topology, state, log, killed, sender))
+        self._process = _PROCESSES.Process(target=_run, args=(topology, state, log, killed, maintenance, sender))
         self._process.start()
         sender.close()
 
@@ -51,9 +61,17 @@ class Run:
             self._results.close()
 
 
-def _run(topology: dict[str, Any], state: Path, log: Path, killed: tuple[str, float] | None, to: Connection) -> None:
+def _run(
+    topology: dict[str, Any],
+    state: Path,
+    log: Path,
+    killed: tuple[str, float] | None,
+    maintenance: MaintenanceRequest | None,
+    to: Connection,
+) -> None:
     enter(CONTROLLER)
     logging.basicConfig(filename=log, level=logging.DEBUG, format="%(asctime)s %(process)d %(message)s")
     if killed:
         kill_in_phase(RunRecord, *killed)
-    to.send(run_once(topology_of(topology), memory=str(state)))
+    wanted = topology_of(topology)
+    to.send(maintain_once(wanted, state, maintenance) if maintenance else run_once(wanted, memory=str(state)))

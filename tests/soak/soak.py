@@ -5,9 +5,10 @@
 
 1. No listed member that has its data is removed.
 2. No acknowledged write is lost.
-3. No run takes away a quorum that the faults have left.
+3. No run, and no stop that the module ``maintenance`` allows, takes away a quorum that the faults have left.
 4. The verdict ``whole`` agrees with the system's own tools.
-5. Once the faults end, runs reach ``whole``, with no other help than the remedies that they state.
+5. Once the faults end, runs reach ``whole``, with no other help than the remedies that they state. A rolling
+   restart of a whole cluster finishes.
 
 The first and the third follow from the injected faults and the stored member lists, so a slow machine cannot fail them.
 The others wait for their condition.
@@ -20,14 +21,16 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
+
+from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.maintenance import MaintenanceRequest
 
 from tests.soak.client import Client
 from tests.soak.controller import Run
 from tests.soak.network import CONTROLLER, Network
 from tests.soak.server import Server
 from tests.soak.source import Source
-from tests.soak.steps import RECOVER, Step, first_servers
+from tests.soak.steps import RECOVER, ROLL, Step, first_servers
 from tests.soak.systems.base import MEMBERS, Options, Result, System, VotingGroups, messages_of
 
 T = TypeVar("T")
@@ -37,6 +40,8 @@ _RUN_UNDER_FAULTS = 40.0
 """Seconds after which a run that waits for a broken member is killed, as a scheduler would do."""
 _RECOVERY = 240.0
 """Seconds for the cluster to become whole after the faults have ended."""
+_GATE_UNDER_FAULTS = 10.0
+"""Seconds for which a rolling restart waits for a member while there are faults."""
 _CONDITION = 60.0
 """Seconds for any other condition."""
 
@@ -61,6 +66,7 @@ class Soak:
         self._source = Source(lambda: [server.address for server in self._listed])
         self._client = Client(system)
         self._options = self._default_options()
+        self._has_faults = False
 
     def start(self) -> None:
         self._listed = [self._new_server(name) for name in first_servers(self._system.fewest_servers)]
@@ -81,11 +87,46 @@ class Soak:
             self._converge(step)
             self._client.write_to(self._listed)
             self._check_writes()
+        elif step.fault == ROLL:
+            self._roll()
         else:
+            self._has_faults = True
             self._inject(step)
             if _is_whole(self._run(step, _RUN_UNDER_FAULTS)):
                 self._confirm_whole()
         self.counts["steps"] += 1
+
+    def _roll(self) -> None:
+        """Reboot the listed servers, those that are down first, until the module ``maintenance`` fails."""
+        for server in sorted(self._listed, key=lambda one: one.is_up):
+            if not self._maintain(server, is_present=True):
+                return
+            quorums = self._quorums(self._voting_groups())
+            server.kill()
+            self._check_quorums(quorums)
+            self._system.boot(server)
+            self.counts["rolling restarts"] += 1
+            if not self._maintain(server, is_present=False):
+                # A record would keep the recovery from changing the cluster.
+                self._maintain(server, is_present=False, force=True)
+                return
+        if not self._has_faults:
+            self._check_writes()
+
+    def _maintain(self, server: Server, is_present: bool, force: bool = False) -> bool:
+        """Begin or end the maintenance of a server. Return False if that failed because of a fault."""
+        timeout = _GATE_UNDER_FAULTS if self._has_faults else _RECOVERY
+        request = MaintenanceRequest(server.address, is_present, timeout, force=force)
+        run = Run(self._topology(), self._disks / "state", self._logs / "controller.log", None, request)
+        result = run.result(timeout + _RECOVERY)
+        problem = result.get("msg") if result else "it did not end"
+        self._log(f"  maintenance of {server.name} {'begins' if is_present else 'ends'}: {problem or 'ok'}")
+        if problem and not self._has_faults:
+            raise Violation(f"the rolling restart of a whole cluster failed: {problem}")
+        return not problem
+
+    def _topology(self) -> dict[str, Any]:
+        return {"topology": "soak", "strategy": "dns", "driver": self._system.driver, **self._options}
 
     def _inject(self, step: Step) -> None:
         names = step.arguments
@@ -134,6 +175,7 @@ class Soak:
         self._list(new)
 
     def _end_faults(self) -> None:
+        self._has_faults = False
         self._source.fault = None
         self._network.heal()
         for server in self._servers.values():
@@ -171,8 +213,7 @@ class Soak:
     def _run(self, step: Step, timeout: float) -> Result | None:
         """Run the controller as the step says, and check what it did. Return the result unless it was killed."""
         quorums = self._quorums(self._voting_groups())
-        topology = {"topology": "soak", "strategy": "dns", "driver": self._system.driver, **self._options}
-        arguments = topology, self._disks / "state", self._logs / "controller.log", step.killed
+        arguments = self._topology(), self._disks / "state", self._logs / "controller.log", step.killed
         runs = [Run(*arguments) for _number in range(2 if step.twice else 1)]
         results = [run.result(timeout) for run in runs]
         for result in results:

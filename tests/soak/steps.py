@@ -18,7 +18,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 SOURCE_FAULTS = ("servfail", "nxdomain", "timeout", "empty", "incomplete")
-RECOVER = "recover"
+RECOVER, ROLL = "recover", "roll"
 SERVER_COUNTS = {
     "kill": 1,  # SIGKILL; the disk stays
     "freeze": 1,  # SIGSTOP
@@ -34,12 +34,14 @@ SERVER_COUNTS = {
     "unlist": 1,  # the source drops a running member
     "source": 0,  # takes one of SOURCE_FAULTS
     "wait": 0,  # until the servers have noticed the faults
+    ROLL: 0,  # each server is killed and booted in turn, between two calls of the module maintenance
     RECOVER: 0,  # all faults end, and the cluster has to become whole
 }
 """Each fault, and how many servers it names."""
 _DESTRUCTIVE = ("wipe", "replace", "replace-host")
 _ENDS_PROCESS = ("kill", "unlist", *_DESTRUCTIVE)
 _MOST_FAULTS = 4
+_ROLL_CHANCE = 0.08
 
 
 class Step(NamedTuple):
@@ -88,8 +90,17 @@ def first_servers(count: int) -> list[str]:
 
 def generate_steps(seed: int, count: int, most_servers: int, fewest_servers: int = 3) -> list[Step]:
     """Return ``count`` random steps, of which the last is a ``recover``."""
-    steps = _endless_steps(random.Random(seed), most_servers, fewest_servers)
+    faults = _endless_steps(random.Random(seed), most_servers, fewest_servers)
+    steps = _with_rolls(random.Random(f"{ROLL} {seed}"), faults)
     return [*itertools.islice(steps, count - 1), Step(RECOVER)]
+
+
+def _with_rolls(rng: random.Random, steps: Iterator[Step]) -> Iterator[Step]:
+    """Insert rolling restarts, on whole clusters and under faults."""
+    for step in steps:
+        yield step
+        if rng.random() < _ROLL_CHANCE:
+            yield Step(ROLL)
 
 
 def _endless_steps(rng: random.Random, most_servers: int, fewest_servers: int) -> Iterator[Step]:
@@ -103,7 +114,7 @@ def _endless_steps(rng: random.Random, most_servers: int, fewest_servers: int) -
     while True:
         untouched, faults = list(listed), []
         for _number in range(rng.randint(1, _MOST_FAULTS)):
-            excluded = {RECOVER}
+            excluded = {RECOVER, ROLL}
             if not set(faults).isdisjoint(_DESTRUCTIVE):
                 excluded.update(_DESTRUCTIVE)
             if len(untouched) == 1:
