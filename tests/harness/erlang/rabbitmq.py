@@ -14,9 +14,11 @@ listens on the AMQP port (see the module ``amqp``) and on one fixed distribution
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import json
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -24,7 +26,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import cache
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, mkdtemp
 from typing import Any
 
 from tests.harness.erlang.beam import BASENAME, COOKIE, Beam, join, start_nodes, write_cookie
@@ -59,7 +61,7 @@ class Rabbit(Beam):
             (directory / "definitions.json").write_text(json.dumps(definitions))
             settings += f"load_definitions = {directory / 'definitions.json'}\n"
         configuration.write_text(settings)
-        plugins = _plugins()
+        plugins = plugins_directory()
         environment = {
             "ERL_LIBS": plugins,
             "RABBITMQ_NODENAME": name,
@@ -353,11 +355,24 @@ def part(one: Rabbit, other: Rabbit) -> None:
 
 
 @cache
-def _plugins() -> str:
+def plugins_directory() -> str:
+    """Return a directory with RabbitMQ's own applications and the shovel, but without the other plugins.
+
+    Each start reads all plugins, even disabled ones. Leaving them out saves more than half of the CPU time of a reset.
+    """
+    directory = Path(mkdtemp(prefix="rabbitmq-plugins-"))
+    atexit.register(shutil.rmtree, directory, ignore_errors=True)
+    for application in _installed_plugins().iterdir():
+        if not re.match(r"rabbitmq_(?!prelaunch-|shovel-)", application.name):
+            (directory / application.name).symlink_to(application)
+    return str(directory)
+
+
+def _installed_plugins() -> Path:
     """Return RabbitMQ's plugins directory, from the conda environment on the PATH or else from Debian's package."""
     prefix = Path(shutil.which("rabbitmqctl") or "/usr/sbin/rabbitmqctl").parents[1]
     if (prefix / "conda-meta").is_dir():
-        return str(prefix / "lib" / "rabbitmq" / "plugins")
+        return prefix / "lib" / "rabbitmq" / "plugins"
     listed = subprocess.run(["dpkg", "-L", "rabbitmq-server"], capture_output=True, text=True, check=True).stdout
     (application,) = (line for line in listed.splitlines() if line.endswith("/ebin/rabbit.app"))
-    return str(Path(application).parents[2])
+    return Path(application).parents[2]

@@ -22,6 +22,7 @@ from typing import Any
 from pika import Connection, ConnectionParameters
 from pika.spec import Basic
 
+from tests.harness.erlang.rabbitmq import plugins_directory
 from tests.harness.waiting import wait_until
 from tests.soak.server import Server
 from tests.soak.systems.base import MEMBERS, Options, Result, System, VotingGroups, messages_of
@@ -173,6 +174,7 @@ class RabbitMQ(System):
             "RABBITMQ_MNESIA_BASE": str(server.disk / "data"),
             "RABBITMQ_LOG_BASE": str(server.disk),
             "RABBITMQ_LOGS": "-",
+            "RABBITMQ_PLUGINS_DIR": plugins_directory(),
             "RABBITMQ_CONF_ENV_FILE": str(server.disk / "none"),
             "RABBITMQ_CONFIG_FILE": str(server.disk / "rabbitmq.conf"),
             "RABBITMQ_ENABLED_PLUGINS_FILE": str(server.disk / "enabled_plugins"),
