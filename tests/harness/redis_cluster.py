@@ -50,10 +50,14 @@ def server_program() -> str:
 
 
 @cache
+def server_version() -> tuple[int, ...]:
+    output = subprocess.run([server_program(), "--version"], capture_output=True, text=True, check=True).stdout
+    return tuple(map(int, output.partition("v=")[2].split()[0].split(".")))
+
+
 def has_atomic_migration() -> bool:
     """Return True if the server is Valkey 9 or newer, on which the driver does not move keys itself."""
-    version = subprocess.run([server_program(), "--version"], capture_output=True, text=True, check=True).stdout
-    return server_program() == "valkey-server" and int(version.partition("v=")[2].partition(".")[0]) >= 9
+    return server_program() == "valkey-server" and server_version() >= (9,)
 
 
 def call_on(connection: redis.Connection, *commands: Sequence[Any]) -> list[Any]:

@@ -26,6 +26,7 @@ from tests.harness.redis_cluster import (
     messages,
     redis_cluster,
     server_program,
+    server_version,
     wait_healthy,
 )
 from tests.harness.waiting import wait_until
@@ -33,13 +34,23 @@ from tests.harness.waiting import wait_until
 pytestmark = pytest.mark.long
 
 PASSWORD = "s3cret-of-the-driver"
+GUIDE = (ROOT / "docs/docsite/rst/redis_cluster.rst").read_text()
 
 
-def guide_acl() -> str:
-    """Return the ACL rule of the guide without its first word, with this test's password."""
-    page = (ROOT / "docs/docsite/rst/redis_cluster.rst").read_text()
-    (rule,) = re.findall(r"^   user (selfheal on (?:.+\n)+)", page, flags=re.MULTILINE)
-    return " ".join(rule.split()).replace(">PASSWORD", f">{PASSWORD}")
+def guide_acl(user: str = "selfheal", reads_only: bool = False) -> str:
+    """Return the guide's ACL rule for the server under test, without its first word and with this test's password."""
+    (rule,) = re.findall(r"^   user selfheal (on (?:.+\n)+)", GUIDE, flags=re.MULTILINE)
+    words = (rule.splitlines()[0] if reads_only else rule).replace(">PASSWORD", f">{PASSWORD}").split()
+    for name, version, text in re.findall(r"^- (Redis|Valkey) ([\d.]+) and newer: (.+)", GUIDE, flags=re.MULTILINE):
+        if name.lower() in server_program() and server_version() >= tuple(map(int, version.split("."))):
+            words += re.findall(r"``(\+\S+)``, also for" if reads_only else r"``(\+\S+)``", text)
+    return " ".join([user, *words])
+
+
+def test_guide_grants_exactly_the_cluster_commands_that_the_driver_sends() -> None:
+    source = "".join(file.read_text() for file in (ROOT / "plugins/module_utils/_drivers/redis_cluster").glob("*.py"))
+    sent = {name.lower() for name in re.findall(r'"CLUSTER", "([A-Z]+)"', source)} - {"client"}
+    assert set(re.findall(r"\+cluster\|(\w+)", GUIDE)) == sent
 
 
 def test_documented_tls_and_acl_settings_work_and_wrong_settings_are_reported(tmp_path: Path) -> None:
@@ -73,6 +84,9 @@ def test_documented_tls_and_acl_settings_work_and_wrong_settings_are_reported(tm
         cluster.append(cluster.newcomer())
         grown = cluster.heal(cluster, replicas=1)
         assert cluster[3].primary_id == cluster[0].id, messages(grown)
+        for node in cluster:
+            node.call("ACL", "SETUSER", *guide_acl("reader", reads_only=True).split())
+        assert cluster.check(cluster, username="reader", replicas=0)["verdict"] == "whole"
         shrunk = cluster.heal(cluster[1:], LIVE)
         assert shrunk["verdict"] == "whole", messages(shrunk)
         wait_healthy(cluster[1:])

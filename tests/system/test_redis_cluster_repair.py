@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import json
+from functools import partial
 from typing import Any
 
 import pytest
@@ -16,6 +18,8 @@ from ansible_collections.selfheal.cluster.plugins.module_utils._reconcile.mainte
 )
 from ansible_collections.selfheal.cluster.plugins.module_utils._state.topology_state import open_state
 
+from tests.harness.ansible.command import Ansible
+from tests.harness.docs.code_blocks import files, guide
 from tests.harness.etcd_runs import refusals
 from tests.harness.redis_cluster import (
     AT_ONCE,
@@ -28,6 +32,7 @@ from tests.harness.redis_cluster import (
     steps,
     wait_healthy,
 )
+from tests.harness.rolling import service_hosts
 from tests.harness.waiting import wait_until
 
 pytestmark = pytest.mark.long
@@ -140,3 +145,27 @@ def test_rolling_restart_fails_each_primary_over_and_loses_no_write() -> None:
         with pytest.raises(RoundError, match=cluster[4].name):
             maintenance(cluster, cluster[1], True, wait=1)
         assert cluster[1].slots
+
+
+def test_playbook_rolling_restarts_every_node_and_loses_no_write(ansible: Ansible) -> None:
+    slots_at_stop = []
+
+    def restart(node: RedisNode) -> None:
+        slots_at_stop.extend(node.slots)
+        node.kill()
+        node.start()
+
+    with redis_cluster() as cluster:
+        nodes = {f"r{number}": node for number, node in enumerate(cluster)}
+        listed = [{"name": name, "address": node.address} for name, node in nodes.items()]
+        topology = {"strategy": "static", "config": {"nodes": listed}, "driver": "redis_cluster"}
+        inventory = {"plugin": "selfheal.cluster.nodes", "topologies": {"cache": topology}}
+        (ansible.home / "app.cluster.yml").write_text(json.dumps(inventory))
+        (ansible.home / "restart.yml").write_text(files(guide("rolling"))["restart.yml"])
+        restarts = {f"cache.{name}": partial(restart, node) for name, node in nodes.items()}
+        with service_hosts(ansible.home, restarts) as restarted:
+            with Writer(cluster, interval=0.05) as writer:
+                options = ("-i", "app.cluster.yml", "-e", "rolling_tasks=restart.yml")
+                ansible.playbook("selfheal.cluster.rolling", *options).ok()
+            wait_healthy(cluster)
+            assert (sorted(restarted), slots_at_stop, writer.lost()) == (sorted(restarts), [], [])
