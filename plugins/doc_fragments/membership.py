@@ -291,7 +291,7 @@ options:
       - For a topology that has a name, the default is C($SELFHEAL_CLUSTER_MEMORY), or else C(selfheal.cluster) in
         Ansible's home directory (C($ANSIBLE_HOME) or C(~/.ansible)). V(false) turns stored state off.
       - If the directory cannot be used, the run warns and continues without stored state. It then removes no member of
-        etcd or RabbitMQ.
+        etcd, RabbitMQ or Redis Cluster.
     type: str
   paused_until:
     description:
@@ -324,7 +324,7 @@ options:
           - The time adds up across all runs that share the state directory (O(memory)), including read-only runs.
             Without a state directory it counts within one run only, so a value above a few seconds requires a loop
             (C(duration)).
-          - The default is 600 seconds with O(driver=etcd) and O(driver=rabbitmq). With other drivers it is 300 seconds
+          - The default is 600 seconds for etcd, RabbitMQ and Redis Cluster. With other drivers it is 300 seconds
             for live members under O(strategy=dns), O(strategy=dns_srv), O(strategy=kubernetes_dns) and
             O(strategy=kubernetes_dns_srv), because a DNS answer may omit running members. In all other cases it is 0.
           - V(0) declares that every answer of the source lists all nodes.
@@ -426,7 +426,7 @@ options:
         description:
           - Patterns for the names of members that may be pruned. They are case-sensitive and may use C(*), C(?) and
             C([...]).
-          - With O(driver=etcd) and O(driver=rabbitmq) the default is all members. Otherwise it is C(<node_basename>@*),
+          - For etcd, RabbitMQ and Redis Cluster the default is all members. Otherwise it is C(<node_basename>@*),
             for each discovered basename if O(config.node_basename_label) is set. If there is no basename, nothing is
             pruned until you set a scope.
         type: list

@@ -147,7 +147,7 @@ def _by_software_and_version(cells: Sequence[str]) -> tuple[int, list[int]]:
 
 
 def _archive_note(report: Report) -> str:
-    expired = ", and the run accepted it even if expired" if report.expired else ""
+    expired = ". Its expiry date was not checked" if report.expired else ""
     return f"The package list of {SUITES[report.suite].title} is dated {report.archive}{expired}."
 
 

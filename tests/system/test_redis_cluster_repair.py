@@ -169,3 +169,15 @@ def test_playbook_rolling_restarts_every_node_and_loses_no_write(ansible: Ansibl
                 ansible.playbook("selfheal.cluster.rolling", *options).ok()
             wait_healthy(cluster)
             assert (sorted(restarted), slots_at_stop, writer.lost()) == (sorted(restarts), [], [])
+
+
+def test_member_that_was_listed_by_its_address_is_forgotten_only_after_absent_for() -> None:
+    with redis_cluster() as cluster:
+        *staying, dead = cluster
+        addresses, policy = [node.address for node in staying], {**AT_ONCE, "absent_for": 4}
+        assert cluster.heal([*addresses, dead.address])["verdict"] == "whole"
+        dead.kill()
+        cluster.wait_failed(dead)
+        assert refusals(cluster.heal(addresses, {**policy, "absent_for": 600})) == {dead.name: "not_yet"}
+        wait_until(lambda: bool(cluster.heal(addresses, policy)["pruned"]), PATIENCE, "absent_for to pass")
+        cluster.wait_listed(staying)
